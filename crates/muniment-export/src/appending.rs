@@ -6,13 +6,15 @@ use muniment_client::LedgerRecord;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::tree::Frontier;
 use muniment_core::{Kind, Stub, Suite, Tree, TreeSize};
-use muniment_findings::{Extract, Followed as _, Withholding};
+use muniment_findings_cache::Followed as _;
 use muniment_proto::header::Freshness;
+use muniment_reader::Withholding;
 
 use crate::DAY_MS;
 use crate::columnar::RowWriter;
 use crate::directory::Staged;
 use crate::exporter::Exporter;
+use crate::extract::Extract;
 use crate::manifest::{Counts, Part, records_path, to_hex};
 use crate::tables::records::COLUMNS;
 

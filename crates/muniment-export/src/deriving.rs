@@ -7,13 +7,14 @@ use std::collections::BTreeSet;
 use std::io::Write as _;
 
 use anyhow::ensure;
-use muniment_findings::{Extract, Store};
+use muniment_findings_cache::Store;
 
 use self::confidential::ConfidentialLeaves;
 pub(crate) use self::corrected::{CorrectedRows, corrected_rows};
 use crate::columnar::RowWriter;
 use crate::directory::Staged;
 use crate::exporter::Exporter;
+use crate::extract::Extract;
 use crate::manifest::{Derived, VIEWS};
 use crate::tables::lists::{LIST_TABLES, ListTable};
 use crate::tables::{bureaus, date, views};

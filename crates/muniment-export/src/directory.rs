@@ -269,6 +269,6 @@ pub(crate) fn damaged(path: &str, error: anyhow::Error) -> anyhow::Error {
     if error.is::<Fault>() {
         error.context(path.to_owned())
     } else {
-        changed(path, &format!("is damaged ({error:#})"))
+        changed(path, &format!("is damaged ({})", muniment_io::console::describe(error.as_ref())))
     }
 }

@@ -5,12 +5,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
 use muniment_client::Client;
-use muniment_findings::{Extract, Follower, Ledger, Need, Progress, Proof, Source as _, WithStore};
+use muniment_findings_cache::{Follower, Need, Progress, WithStore};
 use muniment_io::UsageError;
 use muniment_proto::header::Freshness;
+use muniment_reader::{Ledger, Proof, Source as _};
 
 use crate::Observer;
 use crate::directory::ExportDir;
+use crate::extract::Extract;
 use crate::manifest::Identity;
 use crate::sensitive::{Included, as_option};
 use crate::tables::records::Rows;
@@ -143,7 +145,7 @@ impl<'a> Exporter<'a> {
         if size_before > 0 {
             self.warn_of_changed_rights(&extract);
         }
-        Box::pin(self.derive(&extract, source.as_ref().and_then(WithStore::store))).await?;
+        Box::pin(self.derive(&extract, source.as_ref().and_then(|source| source.store.as_ref()))).await?;
 
         let tree_size = self.dir.tree_size();
         let store_tree_size = self.dir.derived.store_tree_size;
@@ -173,7 +175,7 @@ impl<'a> Exporter<'a> {
             Follower::open(dir)?.catch_up(&self.ledger, &mut show).await?;
         }
 
-        WithStore::required(self.ledger, dir, Need::Current).await
+        Ok(WithStore::required(self.ledger, dir, Need::Current).await?)
     }
 
     fn warn_of_changed_rights(&self, extract: &Extract<'_>) {

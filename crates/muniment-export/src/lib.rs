@@ -15,6 +15,7 @@ mod columnar;
 mod deriving;
 mod directory;
 mod exporter;
+mod extract;
 mod manifest;
 mod online;
 mod sensitive;

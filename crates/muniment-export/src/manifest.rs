@@ -7,12 +7,12 @@ use data_encoding::HEXLOWER;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::tree::{Frontier, TreeAt};
 use muniment_core::{Hash, Suite, Tree, TreeSize};
-use muniment_findings::ReadRights;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::Fault;
+use crate::extract::ReadRights;
 use crate::sensitive::Included;
 use crate::tables::{TABLES, date};
 

@@ -4,13 +4,15 @@ use anyhow::{Context as _, bail, ensure};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::LeafIndex;
-use muniment_findings::{Extract, Followed as _, Ledger};
+use muniment_findings_cache::Followed as _;
+use muniment_reader::Ledger;
 
 use crate::Fault;
 use crate::columnar::{Cell, Row, read_rows};
 use crate::deriving::{CorrectedRows, corrected_rows};
 use crate::directory::damaged;
 use crate::exporter::proven;
+use crate::extract::Extract;
 use crate::manifest::{Identity, Part};
 use crate::tables::records::{COLUMNS, OWNERS, Rows, WITHHELD};
 use crate::verifier::{Verified, Verifier, check_columns};

@@ -38,7 +38,7 @@ mod rules_notice;
 mod sharing;
 mod sheet;
 pub(crate) mod shell;
-mod spellings;
+
 pub(crate) mod stale;
 pub(crate) mod store;
 mod submission;
@@ -122,13 +122,14 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
         let mut advice = advice(&error, is_import);
         advice.extend(stale::advice(&error).filter(|_| may_be_stale));
         let exit = failure::report(&error, &advice);
-        error.downcast_ref::<muniment_evidence::Fault>().map_or(exit, |fault| Exit::of_outcome(fault.outcome))
+        failure::cause::<muniment_evidence::Fault>(&error)
+            .map_or(exit, |fault| Exit::of_outcome(fault.outcome))
     }))
 }
 
 /// The lines that follow the error of a failed call.
 fn advice(error: &anyhow::Error, is_import: bool) -> Vec<String> {
-    let Some(error) = error.downcast_ref::<muniment_client::Error>() else { return Vec::new() };
+    let Some(error) = failure::call(error) else { return Vec::new() };
     let times = error.times().map(|times| times.map(utc));
     let clocks =
         times.map(|[client, ledger]| format!("this machine's time was {client}, the ledger's was {ledger}"));

@@ -7,7 +7,8 @@ use muniment_client::Class;
 use muniment_core::verify::Outcome;
 use muniment_io::UsageError;
 use muniment_log_parser::{FileError, MappingError};
-use muniment_sharing::{Refusal, RefusalKind};
+
+use crate::failure::cause;
 
 /// Exit codes of every command; append-only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,23 +72,17 @@ impl Exit {
 
     /// The code of an error that ended a command.
     pub(crate) fn of(error: &anyhow::Error) -> Self {
-        if let Some(error) = error.downcast_ref::<muniment_client::Error>() {
-            return Self::of_class(error.class());
+        let class = (cause(error).map(muniment_client::Error::class))
+            .or_else(|| cause(error).map(muniment_client::QueryError::class))
+            .or_else(|| cause(error).map(muniment_sharing::Error::class))
+            .or_else(|| cause(error).map(muniment_findings::RequestError::class))
+            .or_else(|| cause(error).map(muniment_evidence::Error::class))
+            .or_else(|| cause(error).map(muniment_console::Error::class))
+            .or_else(|| cause(error).map(muniment_reader::Error::class));
+        if let Some(class) = class {
+            return Self::of_class(class);
         }
-        if let Some(error) = error.downcast_ref::<muniment_client::QueryError>() {
-            return Self::of_class(error.class());
-        }
-        if let Some(refusal) = error.downcast_ref::<Refusal>() {
-            return match refusal.kind {
-                RefusalKind::Invalid => Self::Malformed,
-                RefusalKind::Unknown => Self::NotFound,
-                RefusalKind::NotPermitted => Self::NotPermitted,
-                RefusalKind::Conflict => Self::Conflict,
-            };
-        }
-        if error.is::<muniment_findings::WronglyWithheld>() {
-            return Self::Tampered;
-        }
+
         if error.is::<Missing>() {
             return Self::NotFound;
         }

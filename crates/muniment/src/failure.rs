@@ -1,5 +1,6 @@
 //! How a command's error is printed: the error once, then the advice.
 
+use muniment_core::Reason;
 use muniment_io::console;
 
 use crate::exit::Exit;
@@ -7,6 +8,20 @@ use crate::exit::Exit;
 /// An error and its causes on one line.
 pub(crate) fn message(error: &anyhow::Error) -> String {
     console::describe(error.as_ref())
+}
+
+/// The error itself or its first cause that has a type. Libraries wrap each other's errors.
+pub(crate) fn cause<T: std::error::Error + Send + Sync + 'static>(error: &anyhow::Error) -> Option<&T> {
+    error.downcast_ref().or_else(|| error.chain().find_map(|cause| cause.downcast_ref()))
+}
+
+/// The failed call that caused an error.
+pub(crate) fn call(error: &anyhow::Error) -> Option<&muniment_client::Error> {
+    cause(error)
+}
+
+pub(crate) fn is_not_permitted(error: &anyhow::Error) -> bool {
+    call(error).and_then(muniment_client::Error::reason) == Some(Reason::NotPermitted)
 }
 
 /// Prints an error followed by its advice, and returns its exit code.

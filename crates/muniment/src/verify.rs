@@ -10,15 +10,14 @@ use std::io::{Chain, Cursor, Read};
 use std::path::Path;
 
 use anyhow::Context as _;
-use muniment_core::mailed;
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::trust::TrustError;
 use muniment_core::verify::{Outcome, Proven, Step, Verification, verify};
-use muniment_core::{Judged, Kind, record};
-use muniment_findings::Bureaus;
+use muniment_core::{Judged, Kind, mailed, record};
 use muniment_io::{UsageError, console, utc};
+use muniment_reader::Bureaus;
 use serde_json::{Value, json};
 
 use self::basis::Basis;
@@ -27,9 +26,8 @@ use crate::cli::VerifyArguments;
 use crate::commands::listing::print_json;
 use crate::commands::{cited, flags, flags_in_words, is_proposal, judged, licence_caveat, summary};
 use crate::exit::Exit;
-use crate::failure;
 use crate::options::OutputFormat;
-use crate::proto_json;
+use crate::{failure, proto_json};
 
 const RECORD: &str = "muniment.v1.Record";
 /// Printed at the steps where a file that lost its last lines fails.

@@ -12,21 +12,21 @@ use muniment_core::receipt::Receipt;
 use muniment_core::roster::Roster;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, Suite, Tree, TreeSize};
-use muniment_findings::{Directory, Source as _};
 use muniment_object_store::{SPILL_BYTES, StateDir, StateOptions};
+use muniment_reader::{Directory, Source as _};
 use muniment_state_machine::replay::Submitted;
 use muniment_storage::FileDisk;
 use prost::Message as _;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::Target;
 use crate::edits::edited;
-use crate::fixtures::{self, literals};
+use crate::fixtures::literals;
 use crate::frames::{NEXT_FILE, files};
 use crate::history::History;
 use crate::packages::released;
 use crate::samples::{AUDITOR, with};
+use crate::{Target, fixtures};
 
 const TITLE: &str = "muniment/v1/audit-state";
 const CHECKSUM_BYTES: usize = 32;

@@ -6,18 +6,18 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use futures::executor::block_on;
-use muniment_findings::{Follower, Progress};
+use muniment_findings_cache::{Follower, Progress};
 use muniment_object_store::{FjallTable, Table as _};
 use prost::encoding::decode_varint;
 use tempfile::TempDir;
 
-use crate::Target;
 use crate::edits::edited;
-use crate::fixtures::{self, choose, chosen, read};
+use crate::fixtures::{choose, chosen, read};
 use crate::frames::{FIELD, expand, frame, unfold};
 use crate::history::History;
 use crate::model::Model;
 use crate::stores::results::{READER, Results};
+use crate::{Target, fixtures};
 
 const CHECKS: [fn(&Followers, &[u8]) -> bool; 2] = [Followers::check_damage, Followers::check_row];
 const DAMAGE: usize = 0;

@@ -7,9 +7,10 @@ use chrono::NaiveDate;
 use futures::executor::block_on;
 use muniment_core::follow_up::{Answer, CaseGround, FindingType, ReplyNote};
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{self, Actor, Annotated, CaseClosed, CaseOpened, Corrected, Leaf, Record, Time};
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis, record};
-use muniment_findings::{Reader, Reason, Source as _, State, View};
+use muniment_core::v1::{Actor, Annotated, CaseClosed, CaseOpened, Corrected, Leaf, Record, Time};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis, record, v1};
+use muniment_findings::{Evaluator, Reason, State, View};
+use muniment_reader::Source as _;
 use regex::Regex;
 use serde_json::json;
 
@@ -90,7 +91,7 @@ impl Target for Replies {
 
     fn words(&self) -> Vec<String> {
         let words = ["accept", "explain", "deny", "-all", "authorisation=", "items=", "actor.tag=", "side="];
-        let fields = literals(Path::new("crates/oversight/findings/src/corrections"));
+        let fields = literals(Path::new("crates/client/reader/src/corrections"));
         [&fields[..], &FindingType::ALL.map(FindingType::label), &words.map(str::to_owned)].concat()
     }
 
@@ -192,7 +193,7 @@ impl Replies {
 
     fn check_views(&self, model: &Model, caller: u32, said: &Said) -> bool {
         let source = model.caller(caller);
-        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).expect("no text stops a reader");
+        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).expect("no text stops a reader");
         let records = [0, 1].map(|it| block_on(source.get(LeafIndex(self.claim + it))).expect("it is there"));
         let views = block_on(reader.views(&records)).expect("no text stops a reader");
         for case in reader.cases() {

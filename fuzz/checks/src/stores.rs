@@ -4,15 +4,15 @@ mod pieces;
 pub(crate) mod results;
 
 use futures::executor::block_on;
-use muniment_findings::Follower;
+use muniment_findings_cache::Follower;
 use tempfile::TempDir;
 
 use self::pieces::{HEAD, Pieces};
 use self::results::{READER, Results};
-use crate::Target;
-use crate::fixtures::{self, choose, chosen};
+use crate::fixtures::{choose, chosen};
 use crate::frames::{expand, unfold};
 use crate::history::History;
+use crate::{Target, fixtures};
 
 /// The first byte chooses a piece of a store, and the rest replaces it. All checksums are then corrected, so
 /// results may be wrong. But a reader must either use the store, or say so and give the right result.

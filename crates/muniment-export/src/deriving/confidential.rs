@@ -4,10 +4,10 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::LeafIndex;
-use muniment_findings::Extract;
 
 use crate::columnar::{Cell, read_rows};
 use crate::directory::ExportDir;
+use crate::extract::Extract;
 use crate::manifest::Part;
 use crate::tables::lists::Secrecy;
 use crate::tables::records::{COLUMNS, CONFIDENTIAL};

@@ -5,11 +5,11 @@ use std::ops::Range;
 
 use anyhow::ensure;
 use muniment_core::LeafIndex;
-use muniment_findings::{CurrentRecord, Extract};
 
 use crate::columnar::{Cell, Row, RowWriter};
 use crate::directory::{ExportDir, damaged, read_strictly};
 use crate::exporter::{Exporter, FILE_LEAVES};
+use crate::extract::{CurrentRecord, Extract};
 use crate::manifest::Derived;
 use crate::tables::records::{Rows, corrected_columns, leaf_of};
 

@@ -1,9 +1,9 @@
 //! The table `bureaus`.
 
 use muniment_core::BureauNumber;
-use muniment_findings::Extract;
 
 use crate::columnar::{Cell, Column, Row, Type};
+use crate::extract::Extract;
 
 pub(crate) const COLUMNS: [Column; 4] = [
     ("bureau", Type::Integer),

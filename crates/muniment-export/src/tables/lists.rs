@@ -1,6 +1,6 @@
 //! The tables `findings` and `unmatched`. They have no free text, and no values of differences or corrections.
 
-use muniment_findings::{DayList, DayRow};
+use muniment_findings_cache::{DayList, DayRow};
 use serde_json::Value;
 
 use crate::columnar::{Cell, Column, Row, Type};

@@ -4,12 +4,12 @@ use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_core::leaf::Content;
 use muniment_core::{LeafIndex, RulesVersion, Stub};
-use muniment_findings::words::{flags, kind_name};
-use muniment_findings::{CurrentRecord, Extract};
+use muniment_reader::words::{flags, kind_name};
 use prost::Message as _;
 
 use super::body::Layout;
 use crate::columnar::{Cell, Column, Row, Type};
+use crate::extract::{CurrentRecord, Extract};
 use crate::sensitive::{Included, Sensitive};
 use crate::{DAY_MS, Fault};
 

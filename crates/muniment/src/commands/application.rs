@@ -154,7 +154,7 @@ impl Which {
         if let Some(name) = &self.data_set {
             filter.data_set = Some(sharing.data_set(name, filter.provider_bureau).await?.0);
         }
-        sharing.application(filter).await
+        Ok(sharing.application(filter).await?)
     }
 }
 

@@ -6,10 +6,11 @@ mod write;
 use clap::{Args, Subcommand};
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
-use muniment_findings::reports::{Review, ReviewOptions, Terms, each_grant};
-use muniment_findings::{Need, Proof, state_at};
+use muniment_findings::reports::{ReviewOptions, Terms, each_grant};
+use muniment_findings_cache::Need;
 use muniment_io::{console, now, utc};
 use muniment_proto::v1::AuthorisationState;
+use muniment_reader::{GrantState, Proof};
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter, Step};
 use muniment_state_machine::state::entities::Authorisation;
@@ -132,7 +133,7 @@ impl Which {
         if let Some(name) = &self.data_set {
             filter.data_set = Some(sharing.data_set(name, grantor).await?.0);
         }
-        sharing.find_grant(filter).await
+        Ok(sharing.find_grant(filter).await?)
     }
 }
 
@@ -165,7 +166,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
 
     let mut list = LongList::new(arguments.output);
     let mut add = |record: &LedgerRecord, known: Option<&Authorisation>| {
-        let state = known.map_or("not known", |known| state_at(known, now));
+        let state = known.map_or("not known", |known| GrantState::at(known, now).name());
         let terms = known.map(|known| Terms::at(known, now));
 
         let cells = || {
@@ -183,7 +184,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
             let mut json = view::json(record)?;
             json["state"] = state.into();
             json["terms"] = json!(terms);
-            Ok(json)
+            anyhow::Ok(json)
         };
         list.push((), cells, json)
     };
@@ -231,7 +232,7 @@ async fn review(
 
     let ledger = stale::reported(client, arguments.unproven);
     let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
-    let review = Review::read(&source, options).await?.with_counters(ledger).await?;
+    let review = source.review(options).await?.with_counters(ledger).await?;
     source.finish_with(&review.basis)?;
 
     if arguments.output == RowsFormat::Json {

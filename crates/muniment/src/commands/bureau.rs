@@ -5,8 +5,8 @@ use muniment_client::Client;
 use muniment_core::BureauNumber;
 use muniment_core::v1::BureauSuspended;
 use muniment_core::v1::record::Body;
-use muniment_findings::{Bureau, Bureaus, Parties};
 use muniment_proto::v1::GetBureauResponse;
+use muniment_reader::{Bureau, Bureaus, Parties};
 use serde_json::json;
 
 use super::view::roles;

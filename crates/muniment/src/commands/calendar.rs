@@ -9,6 +9,7 @@ use serde_json::json;
 
 use super::sharing::{Lines, Writing, open};
 use crate::exit::Exit;
+use crate::failure;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
 
@@ -90,10 +91,12 @@ pub(super) async fn changes(client: &Client, proposal: &LedgerRecord) -> Vec<Str
     let body = proposal.record.as_ref().and_then(|record| record.body.as_ref());
     let Some(Body::CalendarAdopted(proposed)) = body else { return Vec::new() };
 
-    let read = async { open(client, false).await?.calendar().await };
+    let read = async { anyhow::Ok(open(client, false).await?.calendar().await?) };
     match Box::pin(read).await {
         Ok(calendar) => calendar.changes(proposed),
-        Err(error) => vec![format!("cannot compare with the calendar in force: {error:#}")],
+        Err(error) => {
+            vec![format!("cannot compare with the calendar in force: {}", failure::message(&error))]
+        }
     }
 }
 

@@ -3,12 +3,13 @@
 use clap::{Args, Subcommand};
 use muniment_client::{Client, Prepared};
 use muniment_core::follow_up::CaseGround;
-use muniment_core::v1::{self, Visibility};
-use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
-use muniment_findings::reports::Cases;
-use muniment_findings::words::time;
-use muniment_findings::{Case, CaseState, FindingType, Need, Reader, require_rules};
+use muniment_core::v1::Visibility;
+use muniment_core::{LeafIndex, RulesVersion, UnixMillis, v1};
+use muniment_findings::{Case, CaseState, Evaluator, FindingType};
+use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console, now};
+use muniment_reader::require_rules;
+use muniment_reader::words::time;
 use serde_json::{Value, json};
 
 use super::finding::one_of;
@@ -130,7 +131,7 @@ pub(crate) async fn run(
         require_rules(client, RulesVersion::FOLLOW_UP).await?;
     }
     let ledger = stale::reported(client, false);
-    let reader = || Box::pin(Reader::open(&ledger, UnixMillis(0)));
+    let reader = || Box::pin(Evaluator::open(&ledger, UnixMillis(0)));
 
     match command {
         CaseCommand::List(arguments) => Box::pin(list(connection, client, &arguments)).await,
@@ -161,7 +162,7 @@ pub(crate) async fn run(
 async fn list(connection: &Connection, client: &Client, arguments: &ListArguments) -> anyhow::Result<()> {
     let ledger = stale::reported(client, arguments.unproven);
     let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
-    let all = Box::pin(Cases::read(&source)).await?;
+    let all = source.cases().await?;
     source.finish_with(&all.basis)?;
 
     let bureaus = &all.bureaus;
@@ -198,7 +199,7 @@ async fn list(connection: &Connection, client: &Client, arguments: &ListArgument
 async fn show(connection: &Connection, client: &Client, arguments: &ShowArguments) -> anyhow::Result<()> {
     let ledger = stale::reported(client, arguments.unproven);
     let source = Reading::open(connection, ledger, &arguments.store, Need::Current).await?;
-    let mut reader = Reader::open(&source, UnixMillis(0)).await?;
+    let mut reader = source.evaluator().await?;
 
     let leaf = reader.case(LeafIndex(arguments.case))?.leaf;
     for case in reader.judged_cases(|it| it.leaf == leaf).await? {
@@ -217,7 +218,7 @@ async fn show(connection: &Connection, client: &Client, arguments: &ShowArgument
     Ok(())
 }
 
-async fn open(client: &Client, reader: &mut Reader<'_>, arguments: OpenArguments) -> anyhow::Result<()> {
+async fn open(client: &Client, reader: &mut Evaluator<'_>, arguments: OpenArguments) -> anyhow::Result<()> {
     let OpenArguments { leaves, against, kind, answer_by, ground: text, confidential, output } = arguments;
     if answer_by <= now() {
         return Err(UsageError(format!(

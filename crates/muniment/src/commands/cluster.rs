@@ -15,8 +15,8 @@ use serde_json::json;
 
 use crate::cli::RowsFormat;
 use crate::exit::{Exit, Missing};
-use crate::proto_json;
 use crate::rows::Rows;
+use crate::{failure, proto_json};
 
 /// Commands of `muniment cluster`.
 #[derive(Debug, Subcommand)]
@@ -173,7 +173,7 @@ async fn drain(client: &Client, arguments: &DrainArguments) -> anyhow::Result<Ex
 }
 
 fn is_unavailable(error: &anyhow::Error) -> bool {
-    error.downcast_ref::<muniment_client::Error>().is_some_and(|error| error.class() == Class::Unavailable)
+    failure::call(error).is_some_and(|error| error.class() == Class::Unavailable)
 }
 
 /// Asks every member in the context, each of which polls its peers. Any member can report the healthy voters,

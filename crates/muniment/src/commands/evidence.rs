@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use muniment_client::{Client, QueryError};
+use muniment_client::Client;
 use muniment_core::LeafIndex;
 use muniment_evidence::{Authorities, Options, Tokens, Wanted, export};
-use muniment_findings::Bureaus;
 use muniment_io::{UsageError, console};
+use muniment_reader::Bureaus;
 
-use super::query::{self, Conditions};
-use super::stale;
+use super::query::Conditions;
+use super::{query, stale};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::progress_bar::Bar;
@@ -89,9 +89,7 @@ pub(super) async fn run(client: &Client, command: EvidenceCommand) -> anyhow::Re
         Options { target, freshness, stamps_by, tokens, short_receipts, progress: &|it| bar.show(it) };
     let exported = Box::pin(export(client, wanted, &options)).await;
     drop(bar);
-    let (package, skipped) = exported.map_err(|error| {
-        error.downcast::<QueryError>().map_or_else(|other| other, muniment_findings::failure)
-    })?;
+    let (package, skipped) = exported?;
     package::print(&package, arguments.output)?;
     warnings.extend(skipped);
     warnings.extend((package.stamp_counts().not_stamped > 0).then(|| {

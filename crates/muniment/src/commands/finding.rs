@@ -13,8 +13,9 @@ use muniment_client::Client;
 use muniment_core::follow_up::Answer;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::Selection;
-use muniment_findings::{AwaitingCase, Bureaus, FindingType};
+use muniment_findings::{AwaitingCase, FindingType};
 use muniment_io::{UsageError, console, now};
+use muniment_reader::Bureaus;
 
 use self::list::ListArguments;
 use self::reply::ReplyArguments;

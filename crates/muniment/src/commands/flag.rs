@@ -3,8 +3,8 @@
 use clap::{Args, Subcommand};
 use muniment_client::{Client, ListOptions};
 use muniment_core::{Flag, LeafIndex};
-use muniment_findings::{Bureaus, Proof};
 use muniment_proto::v1::RecordFilter;
+use muniment_reader::{Bureaus, Proof};
 
 use super::listing::Selection;
 use super::period::Period;

@@ -19,11 +19,11 @@ use serde_json::json;
 
 use crate::certificate::Certificate;
 use crate::cli::Connection;
-use crate::contexts::{self, Contexts};
+use crate::contexts::Contexts;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
-use crate::secret;
+use crate::{contexts, failure, secret};
 
 /// Commands for keys.
 #[derive(Debug, Subcommand)]
@@ -109,7 +109,7 @@ async fn append(client: &Client, body: Body) -> anyhow::Result<LeafIndex> {
 }
 
 fn is_refused(error: &anyhow::Error) -> bool {
-    error.downcast_ref().and_then(muniment_client::Error::reason) == Some(Reason::DecisionRefused)
+    failure::call(error).and_then(muniment_client::Error::reason) == Some(Reason::DecisionRefused)
 }
 
 async fn create_and_bind(

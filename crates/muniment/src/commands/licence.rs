@@ -2,7 +2,7 @@
 
 mod check;
 mod holders;
-mod search;
+
 mod state;
 mod unknown;
 mod unquoted;
@@ -11,19 +11,19 @@ mod write;
 use clap::{Args, Subcommand};
 use muniment_client::{Client, LedgerRecord, ListOptions};
 use muniment_core::v1::Question;
-use muniment_core::v1::record::Body;
 use muniment_core::{Kind, UnixMillis};
-use muniment_findings::licences::decided_licence;
-use muniment_findings::{Bureaus, Corrections, Ledger, Parties, Proof, Reader};
+use muniment_findings::Evaluator;
 use muniment_io::{UsageError, console};
 use muniment_proto::v1::RecordFilter;
+use muniment_reader::licence_records::{Found, KINDS, issuer_and_licence};
+use muniment_reader::search::Spellings;
+use muniment_reader::{Bureaus, Corrections, Ledger, Parties, Proof, licence_records};
 use muniment_sharing::Sharing;
 use muniment_sharing::licence::Number;
 
 use self::unquoted::Unquoted;
 use super::listing::{Listing, Selection};
 use super::period::Period;
-use super::spellings::Spellings;
 use crate::cli::RowsFormat;
 use crate::commands::{stale, views};
 use crate::exit::{Exit, Missing};
@@ -81,14 +81,6 @@ pub(crate) struct ShowArguments {
     output: RowsFormat,
 }
 
-const KINDS: [Kind; 5] = [
-    Kind::LicenceIssued,
-    Kind::LicenceChanged,
-    Kind::LicenceSuspended,
-    Kind::LicenceRevoked,
-    Kind::LicenceUsed,
-];
-
 /// The relying party in a check that is not recorded.
 const UNNAMED_PARTY: &str = "org:unnamed";
 
@@ -135,9 +127,11 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
     let mut reader = views::selecting_reader(&ledger, UnixMillis(0)).await?;
 
     let no_corrections = Corrections::default();
-    let corrections = reader.as_ref().map_or(&no_corrections, Reader::corrections);
+    let corrections = reader.as_ref().map_or(&no_corrections, Evaluator::corrections);
 
-    let indexed = Box::pin(search::indexed(client, &spellings, corrections)).await?;
+    let indexed =
+        Box::pin(licence_records::indexed(stale::ledger(client, Proof::OwnBureau), &spellings, corrections))
+            .await?;
     let (records, names) = match indexed {
         Some(found) => Box::pin(select(found, reader.as_mut(), &spellings, &arguments.period)).await?,
         None => Box::pin(scan(&ledger, reader.as_mut(), &spellings, &arguments.period)).await?,
@@ -152,8 +146,8 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
 
 /// Keeps those of the index's candidates that are the licence's after correction, and are in a period.
 async fn select(
-    mut found: search::Found,
-    mut reader: Option<&mut Reader<'_>>,
+    mut found: Found,
+    mut reader: Option<&mut Evaluator<'_>>,
     spellings: &[String],
     period: &Period,
 ) -> anyhow::Result<(Listing, state::Names)> {
@@ -164,7 +158,7 @@ async fn select(
             .extend(reader.corrected_matches(&[uses]).await?.into_iter().map(|record| (record.leaf, record)));
     }
     let no_corrections = Corrections::default();
-    let corrections = reader.as_deref().map_or(&no_corrections, Reader::corrections);
+    let corrections = reader.as_deref().map_or(&no_corrections, Evaluator::corrections);
 
     let mut records = Listing::new();
     let mut names = state::Names::new();
@@ -193,7 +187,7 @@ async fn select(
 /// Lists all licence records, and keeps the licence's in a period.
 async fn scan(
     ledger: &Ledger<'_>,
-    mut reader: Option<&mut Reader<'_>>,
+    mut reader: Option<&mut Evaluator<'_>>,
     spellings: &[String],
     period: &Period,
 ) -> anyhow::Result<(Listing, state::Names)> {
@@ -241,11 +235,4 @@ fn of_one_owner<'a>(issuer: &'a Spellings, parties: &'a Parties) -> impl Iterato
 
 fn name(found: &LedgerRecord) -> Option<(String, String)> {
     issuer_and_licence(found).map(|(issuer, licence)| (issuer.clone(), licence.clone()))
-}
-
-fn issuer_and_licence(found: &LedgerRecord) -> Option<(&String, &String)> {
-    match found.record.as_ref()?.body.as_ref()? {
-        Body::LicenceUsed(used) => Some((&used.issuer, &used.licence)),
-        _ => decided_licence(found),
-    }
 }

@@ -8,13 +8,13 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Read as _, Seek as _, SeekFrom, Write as _};
 
-use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Question;
 use muniment_core::{UnixMillis, Verdict};
-use muniment_findings::spooled::Spooled;
-use muniment_findings::{Bureaus, Corrected, Corrections, Reader, View};
+use muniment_findings::{Evaluator, View};
 use muniment_io::console;
+use muniment_reader::corrections::Corrected;
+use muniment_reader::{Bureaus, Corrections, OnFile as _, Result, Spooled};
 use prost::Message as _;
 use serde::ser::{Error as _, Serialize, SerializeSeq as _, Serializer};
 use serde_json::Value;
@@ -60,7 +60,7 @@ impl Listing {
     }
 
     /// Adds a record, to be printed in the order of occurrence or of leaves.
-    pub(crate) fn push(&mut self, record: &LedgerRecord, is_by_time: bool) -> anyhow::Result<()> {
+    pub(crate) fn push(&mut self, record: &LedgerRecord, is_by_time: bool) -> Result<()> {
         self.add(sort_key(record, is_by_time), record)
     }
 
@@ -70,14 +70,14 @@ impl Listing {
         record: &LedgerRecord,
         corrections: &Corrections,
         is_by_time: bool,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         self.add(sort_key(&corrections.in_effect(record), is_by_time), record)
     }
 
     /// Turns the answer to some questions into the records that match them with their corrected values.
     pub(super) async fn apply_corrections(
         &mut self,
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         questions: &[Question],
         is_by_time: bool,
     ) -> anyhow::Result<Reselected> {
@@ -124,12 +124,12 @@ impl Listing {
         Ok(())
     }
 
-    fn add(&mut self, key: (u64, u64), record: &LedgerRecord) -> anyhow::Result<()> {
+    fn add(&mut self, key: (u64, u64), record: &LedgerRecord) -> Result<()> {
         let bytes = Spooled::from(record).encode_to_vec();
         self.file
             .get_mut()
             .write_all(&bytes)
-            .context("buffer the results in a temporary file (see TMPDIR)")?;
+            .on_file("buffer the results in a temporary file (see TMPDIR)")?;
         let (verdict, is_proven) = (record.stub.verdict, record.included_in.is_some());
         self.records.insert(key, Entry { offset: self.end, bytes: bytes.len(), verdict, is_proven });
         self.end += bytes.len() as u64;
@@ -163,19 +163,31 @@ impl Listing {
         Printer { listing: self, bureaus, beside }
     }
 
-    /// Reads the records back, in order.
-    pub(crate) fn each(
+    pub(crate) fn each(&self, mut visit: impl FnMut(&LedgerRecord) -> Result<()>) -> Result<()> {
+        self.iter().try_for_each(|record| visit(&record?))
+    }
+
+    pub(super) fn print_each(
         &self,
-        mut visit: impl FnMut(&LedgerRecord) -> anyhow::Result<()>,
+        mut print: impl FnMut(&LedgerRecord) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
-        let (mut bytes, mut file) = (Vec::new(), self.file.borrow_mut());
-        for entry in self.records.values() {
-            bytes.resize(entry.bytes, 0);
-            file.seek(SeekFrom::Start(entry.offset))?;
-            file.read_exact(&mut bytes)?;
-            visit(&Spooled::decode(&bytes[..])?.try_into()?)?;
-        }
-        Ok(())
+        self.iter().try_for_each(|record| print(&record?))
+    }
+
+    /// Reads the records back, in order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Result<LedgerRecord>> {
+        self.records
+            .values()
+            .map(|entry| self.read(entry).on_file("read the results back from a temporary file")?.try_into())
+    }
+
+    fn read(&self, entry: &Entry) -> io::Result<Spooled> {
+        let mut file = self.file.borrow_mut();
+        let mut bytes = vec![0; entry.bytes];
+
+        file.seek(SeekFrom::Start(entry.offset))?;
+        file.read_exact(&mut bytes)?;
+        Ok(Spooled::decode(&bytes[..])?)
     }
 }
 
@@ -186,7 +198,7 @@ pub(crate) enum Beside<'a, 'b> {
     /// Offline, the owners of names are not known.
     Corrections(&'a Corrections),
     /// The reader must be prepared for the records.
-    View(&'a RefCell<Reader<'b>>),
+    View(&'a RefCell<Evaluator<'b>>),
 }
 
 /// A listing with the names of its bureaus.
@@ -204,19 +216,19 @@ impl Printer<'_, '_> {
             RowsFormat::Json => print_json(self)?,
             RowsFormat::Csv => {
                 let mut sheet = sheet::Sheet::new();
-                listing.each(|record| self.row(record).map(|row| sheet.widen(row)))?;
+                listing.print_each(|record| self.row(record).map(|row| sheet.widen(row)))?;
                 sheet.move_last("findings");
                 console::result(sheet::head(&sheet.columns))?;
-                listing.each(|record| Ok(console::result(sheet.line(self.row(record)?))?))?;
+                listing.print_each(|record| Ok(console::result(sheet.line(self.row(record)?))?))?;
             }
             RowsFormat::Table => {
                 let mut table = Table::new(view::COLUMNS);
-                listing.each(|record| {
+                listing.print_each(|record| {
                     table.widen(&self.cells(record));
                     Ok(())
                 })?;
                 console::result(table.head())?;
-                listing.each(|record| Ok(console::result(table.line(&self.cells(record)))?))?;
+                listing.print_each(|record| Ok(console::result(table.line(&self.cells(record)))?))?;
                 let raised = listing.records.values().fold(0, |bits, entry| bits | entry.verdict.0);
                 for flag in Verdict(raised).flags() {
                     console::note(format_args!("{}: {}", flag.code(), meaning(flag)))?;
@@ -283,14 +295,11 @@ impl Printer<'_, '_> {
 /// A JSON listing is an array, whose records are read back one at a time.
 impl Serialize for Printer<'_, '_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (mut all, mut failure) = (serializer.serialize_seq(None)?, None);
-        let read = self.listing.each(|record| {
-            failure = all.serialize_element(&self.json(record)?).err();
-            anyhow::ensure!(failure.is_none());
-            Ok(())
-        });
-        // The serializer's own error says whether stdout was closed.
-        read.map_err(|error| failure.unwrap_or_else(|| S::Error::custom(error)))?;
+        let mut all = serializer.serialize_seq(None)?;
+        for record in self.listing.iter() {
+            let record = record.map_err(S::Error::custom)?;
+            all.serialize_element(&self.json(&record).map_err(S::Error::custom)?)?;
+        }
         all.end()
     }
 }

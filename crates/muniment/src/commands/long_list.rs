@@ -3,8 +3,8 @@
 
 use std::cell::RefCell;
 
-use muniment_findings::spooled::Spool;
 use muniment_io::console;
+use muniment_reader::Spool;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -27,14 +27,14 @@ impl<K: Ord + Sync> LongList<K> {
     }
 
     /// Calls the function that the format needs.
-    pub(super) fn push(
+    pub(super) fn push<E: From<muniment_reader::Error>>(
         &mut self,
         key: K,
         cells: impl FnOnce() -> Vec<String>,
-        json: impl FnOnce() -> anyhow::Result<Value>,
-    ) -> anyhow::Result<()> {
+        json: impl FnOnce() -> Result<Value, E>,
+    ) -> Result<(), E> {
         let row = if self.format == RowsFormat::Json { json()? } else { cells().into() };
-        self.rows.get_mut().push(key, &row.to_string())
+        Ok(self.rows.get_mut().push(key, &row.to_string())?)
     }
 
     pub(super) fn print(&self, columns: &[&'static str]) -> anyhow::Result<()> {

@@ -12,10 +12,11 @@ use muniment_core::parties::{ENTRIES_MAX, Entry, list_name};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{VocabularyAdopted, Word};
 use muniment_core::{BureauNumber, RulesVersion, personal_data, spelling};
-use muniment_findings::{Bureaus, Parties, Table};
+use muniment_findings::Table;
 use muniment_io::shell::quote;
 use muniment_io::{UsageError, console};
 use muniment_proto::v1::count_holdings_request::Of;
+use muniment_reader::{Bureaus, Parties};
 use serde_json::json;
 
 use super::listing::print_json;

@@ -5,9 +5,9 @@ use clap::Args;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::{self, Question};
 use muniment_core::{Flag, UnixMillis};
-pub(super) use muniment_findings::words::local;
 use muniment_io::UsageError;
 use muniment_proto::v1::RecordFilter;
+pub(super) use muniment_reader::words::local;
 
 use crate::time_input::{first_time, last_time};
 

@@ -10,12 +10,12 @@ use muniment_core::roster::Standing;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{ProposalWithdrawn, Record, Time};
 use muniment_core::{LeafIndex, NodeId, UnixMillis};
-use muniment_findings::Bureaus;
 use muniment_io::{console, now, utc};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use muniment_proto::v1::Proposal;
+use muniment_reader::Bureaus;
 use muniment_sharing::calendar::Exceptions;
 use serde_json::{Value, json};
 

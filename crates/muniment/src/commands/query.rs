@@ -2,9 +2,6 @@
 
 mod answers;
 mod describe;
-mod names;
-mod plan;
-mod suggest;
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -16,21 +13,21 @@ use clap::Args;
 use muniment_client::{Answer, Client, LedgerRecord};
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Flag, Kind, LeafIndex, UnixMillis};
+use muniment_findings::Evaluator;
 use muniment_findings::search::corrected_since;
-use muniment_findings::words::records;
-use muniment_findings::{Corrections, Ledger, NewerRules, Proof, Reader};
 use muniment_io::{UsageError, console};
+use muniment_reader::search::{Names, Plan, Plans, Search, Spellings, suggestions};
+use muniment_reader::words::records;
+use muniment_reader::{Corrections, Ledger, Proof};
 
 use self::answers::Answers;
 pub(crate) use self::describe::{in_words, period_in_words};
-use self::names::Names;
-use self::plan::Plan;
 use super::listing::{Beside, Listing, Reselected};
 use super::record::{flag, hex, kind};
-use super::spellings::Spellings;
 use super::{period, stale};
 use crate::cli::RowsFormat;
 use crate::exit::Exit;
+use crate::failure::is_not_permitted;
 use crate::time_input::{first_time, last_time};
 
 /// How many leaves a note names.
@@ -131,6 +128,31 @@ impl Conditions {
         Ok(())
     }
 
+    /// Runs `ask` with the plan for every spelling, and with the narrower one if that is not permitted.
+    async fn ask<T>(
+        &self,
+        ledger: Ledger<'_>,
+        names: &Names,
+        ask: impl AsyncFn(&Plan) -> anyhow::Result<T>,
+    ) -> anyhow::Result<(Plan, T)> {
+        let Self { providers, consumers, data_sets, licences, exchanges, .. } = self;
+        let search =
+            Search { providers, consumers, data_sets, licences, exchanges, rest: self.without_names(names)? };
+        let Plans { all: mut plan, owned } = search.plans(ledger, names).await?;
+        let typed = plan.whole.clone();
+
+        let mut result = ask(&plan).await;
+        if let Some(owned) = owned.filter(|_| result.as_ref().is_err_and(is_not_permitted)) {
+            plan = owned;
+            result = ask(&plan).await;
+        }
+
+        if result.as_ref().is_err_and(is_not_permitted) {
+            suggestions(ledger, &names.parties, &typed).await.iter().try_for_each(console::note)?;
+        }
+        Ok((plan, result?))
+    }
+
     /// The question without the conditions that have spellings.
     fn without_names(&self, names: &Names) -> Result<Question, UsageError> {
         let range = period::between(self.since, self.until)?;
@@ -169,10 +191,11 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
 
     let is_private = arguments.unproven || names_persons;
     let ledger = stale::ledger(client, if is_private { Proof::OwnBureau } else { Proof::Quorum });
-    let (names, save) = (Names::read(client).await?, arguments.save.as_deref());
+    let names = Names::read(ledger).await?;
+    let save = arguments.save.as_deref();
     let read =
         async |plan: &Plan| Box::pin(Answers::read(ledger, plan, !arguments.conditions.accepted, save)).await;
-    let (plan, answers) = Box::pin(Plan::ask(ledger, &arguments.conditions, &names, read)).await?;
+    let (plan, answers) = Box::pin(arguments.conditions.ask(ledger, &names, read)).await?;
     let Answers { mut listing, withheld, corrections: saved, extent, file } = answers;
 
     let since = listing.since()?.into_iter().fold(corrected_since(&plan.whole), UnixMillis::min);
@@ -195,10 +218,7 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
     console::note(format_args!("question: {}{always}", in_words(question, period::in_words)))?;
     if count == 0 {
         console::note("no record matches this question")?;
-        Box::pin(suggest::lines(client, &names.parties, question))
-            .await
-            .iter()
-            .try_for_each(console::note)?;
+        Box::pin(suggestions(ledger, &names.parties, question)).await.iter().try_for_each(console::note)?;
     }
     console::note(format_args!("{}, {extent}", records(count, withheld)))?;
     plan.warnings.iter().try_for_each(console::note)?;
@@ -214,13 +234,13 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
 async fn open_reader<'a>(
     [ledger, unproven]: [&'a Ledger<'_>; 2],
     since: UnixMillis,
-) -> anyhow::Result<Reader<'a>> {
-    match Reader::open(ledger, since).await {
-        Err(error) if error.is::<NewerRules>() => {
+) -> anyhow::Result<Evaluator<'a>> {
+    match Evaluator::open(ledger, since).await {
+        Err(error @ muniment_reader::Error::NewerRules(..)) => {
             console::note(format_args!("CORRECTIONS AND OWNERS ARE NOT PROVEN: {error}"))?;
-            Reader::open(unproven, since).await
+            Ok(Evaluator::open(unproven, since).await?)
         }
-        opened => opened,
+        opened => Ok(opened?),
     }
 }
 
@@ -254,7 +274,7 @@ fn note_unsaved(
         }
         Ok(())
     };
-    listing.each(&mut note_corrections)?;
+    listing.print_each(&mut note_corrections)?;
     reselected.lost.iter().try_for_each(note_corrections)?;
 
     let what =
@@ -272,7 +292,7 @@ pub(super) async fn start(
 
     let ledger = stale::ledger(client, if stale::is_allowed() { Proof::OwnBureau } else { Proof::Quorum });
     let start = async |plan: &Plan| answers::start(ledger, plan.only_question()?).await;
-    let (plan, answer) = Box::pin(Plan::ask(ledger, conditions, &Names::read(client).await?, start)).await?;
+    let (plan, answer) = Box::pin(conditions.ask(ledger, &Names::read(ledger).await?, start)).await?;
     let unproven = Ledger { proof: Proof::OwnBureau, ..ledger };
     let mut reader = Box::pin(open_reader([&ledger, &unproven], corrected_since(&plan.whole))).await?;
     let corrected = reader.corrected_matches(&plan.parts).await?;

@@ -11,27 +11,26 @@ mod recovered;
 mod stream_blind;
 mod write;
 
-pub(crate) use example::example;
-pub(super) use import::{advice as import_advice, read_ledger_inputs};
-pub(super) use write::{Outcome, submit_prepared};
-
 use std::path::{Path, PathBuf};
 
 use clap::builder::{PathBufValueParser, TypedValueParser as _};
 use clap::{Args, Subcommand, ValueEnum};
 use muniment_client::Client;
 use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, RequestId};
-use muniment_findings::Bureaus;
 use muniment_io::UsageError;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use muniment_proto::v1;
+use muniment_reader::Bureaus;
 
 use self::example::ExampleArguments;
 use super::period::Period;
 use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
+pub(crate) use example::example;
+pub(super) use import::{advice as import_advice, read_ledger_inputs};
+pub(super) use write::{Outcome, submit_prepared};
 
 /// The longest server name that a record accepts.
 const TERMINAL_BYTES_MAX: usize = 64;

@@ -9,9 +9,9 @@ use clap::{Args, ValueEnum};
 use muniment_client::Client;
 use muniment_core::v1::{Record, SharingMode};
 use muniment_core::{Flag, LeafIndex, Verdict};
-use muniment_findings::words::time;
 use muniment_io::{UsageError, console};
 use muniment_proto::submission::Level;
+use muniment_reader::words::time;
 use muniment_sharing::{Draft, RefusalKind, Sharing};
 use prost::Message as _;
 use serde_json::{Value, json};
@@ -83,7 +83,7 @@ impl Writing {
         let print_result = |Outcome { submission, lines: result, json }: &Outcome<'_>| {
             let place = submission.submitted.place;
             if let Some(refusal) = if_repeated.filter(|_| place.is_none()) {
-                return Err(RefusalKind::Conflict.because(refusal));
+                return Err(RefusalKind::Conflict.because(refusal).into());
             }
 
             // The earlier record may have been undone since, so it cannot pass for this command's result.
@@ -92,8 +92,7 @@ impl Writing {
                     "nothing was written: an earlier run of this command recorded it as leaf {} at {}, without \
                      showing that. For a second record, run the command once more",
                     place.leaf,
-                    time(place.accepted_at)
-                )));
+                    time(place.accepted_at))).into());
             }
 
             let flags = result.iter().find(|(name, flags)| *name == "flags" && flags != "none");
@@ -132,7 +131,10 @@ pub(super) struct Starting {
 
 impl Starting {
     pub(super) fn apply_to(&self, sharing: &Sharing<'_>, draft: &mut Draft) -> anyhow::Result<()> {
-        self.confidential.as_ref().map_or(Ok(()), |supervisor| sharing.make_confidential(draft, supervisor))
+        if let Some(supervisor) = &self.confidential {
+            sharing.make_confidential(draft, supervisor)?;
+        }
+        Ok(())
     }
 }
 

@@ -3,13 +3,12 @@
 use chrono::{DateTime, FixedOffset, Local, Offset as _};
 use muniment_client::LedgerRecord;
 use muniment_core::UnixMillis;
-use muniment_findings::Bureaus;
 use muniment_io::console;
+use muniment_reader::Bureaus;
 use serde_json::Value;
 
 use super::period::{local, span};
-use super::view::meaning;
-use super::view::{about, flags, kind_name};
+use super::view::{about, flags, kind_name, meaning};
 use crate::cli::RowsFormat;
 use crate::proto_json;
 use crate::rows::csv_line;

@@ -2,13 +2,11 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use muniment_client::{Client, Error, ListOptions};
+use muniment_client::{Client, ListOptions};
 use muniment_core::Reason;
-use muniment_findings::{Ledger, Proof};
 use muniment_io::{UsageError, console};
 use muniment_proto::header::Freshness;
-
-use crate::cli::Command;
+use muniment_reader::{Ledger, Proof};
 
 use super::access::AccessCommand;
 use super::application::ApplicationCommand;
@@ -22,6 +20,8 @@ use super::licence::LicenceCommand;
 use super::party::PartyCommand;
 use super::record::RecordCommand;
 use super::tag::{TagArguments, TagCommand};
+use crate::cli::Command;
+use crate::failure;
 
 /// Set once, before the command runs.
 static IS_ALLOWED: AtomicBool = AtomicBool::new(false);
@@ -106,7 +106,7 @@ pub(crate) fn reported(client: &Client, unproven: bool) -> Ledger<'_> {
 
 /// What else to try after a read has failed.
 pub(super) fn advice(error: &anyhow::Error) -> Option<String> {
-    let reason = error.downcast_ref::<Error>()?.reason()?;
+    let reason = failure::call(error)?.reason()?;
     let may_help = matches!(reason, Reason::NoQuorum | Reason::Halted | Reason::MemberNotCaughtUp);
     (may_help && freshness() == Freshness::Linearizable)
         .then(|| "to read a node's own copy, which needs no majority, add --stale".to_owned())

@@ -2,20 +2,19 @@
 
 use muniment_client::LedgerRecord;
 use muniment_core::invitation::{Invitation, MembershipDocument};
-pub(crate) use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{CertificateBound, LicenceIssued, Outcome, Record, Role};
 use muniment_core::{Flag, Judged, Kind, Nature, Stub, UnixMillis, Verdict, parties};
-use muniment_findings::Bureaus;
-pub(crate) use muniment_findings::words::{flags, kind_name, meaning};
 use muniment_io::utc;
-
-use super::query::period_in_words;
+use muniment_reader::Bureaus;
 use serde_json::{Value, json};
 
 use super::outside::request::Request;
 use super::period::{is_open_ended, span};
+use super::query::period_in_words;
 use crate::proto_json;
+pub(crate) use muniment_core::terms::cited;
+pub(crate) use muniment_reader::words::{flags, kind_name, meaning};
 
 /// Headings of a row of records.
 pub(super) const COLUMNS: &[&str] = &["leaf", "kind", "submitter", "occurred_at", "flags", "what"];

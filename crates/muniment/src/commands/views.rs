@@ -4,16 +4,16 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use muniment_client::{Client, LedgerRecord};
+use muniment_client::{Class, Client, LedgerRecord};
 use muniment_core::UnixMillis;
-use muniment_findings::words::MAY_BE_DECIDED;
-use muniment_findings::{Bureaus, Finding, Ledger, Proof, Reader, View};
+use muniment_findings::{Evaluator, Finding, View};
 use muniment_io::console;
+use muniment_reader::words::MAY_BE_DECIDED;
+use muniment_reader::{Bureaus, Ledger, Proof};
 
 use super::listing::{Beside, Listing};
 use super::stale;
 use crate::cli::RowsFormat;
-use crate::exit::Exit;
 
 /// How long a command about one record waits for a quorum's answer, before it takes one node's word.
 const QUERY_WAIT: Duration = Duration::from_secs(2);
@@ -27,9 +27,9 @@ pub(super) async fn of_record(
 ) -> anyhow::Result<Option<(View, Bureaus)>> {
     let read = async |proof, wait| {
         let ledger = stale::ledger(client, proof);
-        let Ok(reader) = tokio::time::timeout(wait, Reader::open(&ledger, record.stub.accepted_at)).await
+        let Ok(reader) = tokio::time::timeout(wait, Evaluator::open(&ledger, record.stub.accepted_at)).await
         else {
-            anyhow::bail!("no quorum answered in time");
+            return Err(muniment_reader::Error::Unanswered("no quorum answered in time".to_owned()));
         };
         let mut reader = reader?;
         let view = reader.views(std::slice::from_ref(record)).await?.pop();
@@ -38,8 +38,8 @@ pub(super) async fn of_record(
     // A proven answer needs a quorum, and reading the record does not.
     if record.included_in.is_some() && !stale::is_allowed() {
         match Box::pin(read(Proof::Quorum, QUERY_WAIT)).await {
-            Err(error) if Exit::of(&error) != Exit::Tampered => {}
-            proven => return proven,
+            Err(error) if error.class() != Class::Tampered => {}
+            proven => return Ok(proven?),
         }
     }
     Ok(or_warn(Box::pin(read(Proof::List, Duration::MAX)).await)?.flatten())
@@ -63,8 +63,9 @@ pub(super) async fn other_reports(
     };
 
     let ledger = stale::ledger(client, Proof::List);
-    let read =
-        async { Reader::open(&ledger, record.stub.accepted_at).await?.other_reports(record, &mut add).await };
+    let read = async {
+        Evaluator::open(&ledger, record.stub.accepted_at).await?.other_reports(record, &mut add).await
+    };
     or_warn(Box::pin(read).await)?;
 
     Ok((latest.into_values().collect(), count))
@@ -79,7 +80,7 @@ pub(super) async fn print(
 ) -> anyhow::Result<()> {
     let ledger = stale::ledger(client, Proof::List);
     let read = async |since| {
-        let mut reader = Reader::open(&ledger, since).await?;
+        let mut reader = Evaluator::open(&ledger, since).await?;
         reader.prepare_paired(|visit| records.each(visit)).await?;
         Ok(RefCell::new(reader))
     };
@@ -95,21 +96,22 @@ pub(super) async fn print(
 pub(super) async fn selecting_reader<'a>(
     ledger: &'a Ledger<'_>,
     since: UnixMillis,
-) -> anyhow::Result<Option<Reader<'a>>> {
-    let opened = Box::pin(Reader::open(ledger, since)).await;
-    if stale::is_allowed() { or_warn(opened) } else { opened.map(Some) }
+) -> anyhow::Result<Option<Evaluator<'a>>> {
+    let opened = Box::pin(Evaluator::open(ledger, since)).await;
+    if stale::is_allowed() { or_warn(opened) } else { Ok(Some(opened?)) }
 }
 
 /// Turns a failure to read into a warning, unless it is tampering.
-fn or_warn<T>(read: anyhow::Result<T>) -> anyhow::Result<Option<T>> {
+fn or_warn<T>(read: muniment_reader::Result<T>) -> anyhow::Result<Option<T>> {
     match read {
-        Err(error) if Exit::of(&error) != Exit::Tampered => {
+        Err(error) if error.class() != Class::Tampered => {
             console::note(format_args!(
-                "CORRECTIONS NOT READ, so a record may have some, and its findings are unknown: {error:#}"
+                "CORRECTIONS NOT READ, so a record may have some, and its findings are unknown: {}",
+                console::describe(&error)
             ))?;
             Ok(None)
         }
-        read => read.map(Some),
+        read => Ok(Some(read?)),
     }
 }
 

@@ -154,23 +154,23 @@ struct Rows {
 }
 
 impl Rows {
-    fn add(&mut self, position: Position, bureau: BureauNumber, row: &Row) -> anyhow::Result<()> {
+    fn add(&mut self, position: Position, bureau: BureauNumber, row: &Row) -> muniment_sharing::Result<()> {
         let kind = row.action.unwrap_or(row.kind);
         if self.format == RowsFormat::Table && !self.shares.admit(bureau, kind, row.what.len()) {
             return Ok(());
         }
 
         let cells = || row.cells(self.format == RowsFormat::Csv);
-        self.list.push(position, cells, || Ok(serde_json::to_value(row)?))
+        self.list.push(position, cells, || Ok(serde_json::json!(row)))
     }
 }
 
 impl Agenda for Rows {
-    fn add_task(&mut self, task: Task) -> anyhow::Result<()> {
+    fn add_task(&mut self, task: Task) -> muniment_sharing::Result<()> {
         self.add(Position::Task(task.urgency()), task.bureau, &Row::of_task(task, self.now))
     }
 
-    fn add_change(&mut self, change: GrantChange) -> anyhow::Result<()> {
+    fn add_change(&mut self, change: GrantChange) -> muniment_sharing::Result<()> {
         let row = Row::of_change(&change, self.now);
         self.add(Position::Change(change.effective_at()), change.event.bureau, &row)
     }

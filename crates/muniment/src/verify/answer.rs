@@ -13,6 +13,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::{TreeSize, UnixMillis};
 use muniment_evidence::read_answer_lines;
 use muniment_io::{console, utc};
+use muniment_reader::{Bureaus, Corrections};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -26,7 +27,6 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::proto_json;
 use crate::rows::print_one;
-use muniment_findings::{Bureaus, Corrections};
 
 /// What a saved answer says about corrections.
 const CORRECTIONS: &str = "only those among the answer's records are shown; later ones, and those that do not match \
@@ -81,7 +81,7 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
         let record = LedgerRecord::of_answer(leaf, size);
         (count, withheld) = (count + 1, withheld + usize::from(record.is_withheld()));
         corrections.add(&record);
-        listing.push(&record, true)
+        anyhow::Ok(listing.push(&record, true)?)
     })?;
     let bureaus = bureaus_at(trust, verifier.handed_over(), verifier.size());
     let answer = match read.and_then(|()| verifier.finish()) {
@@ -134,7 +134,7 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
         shown.print(RowsFormat::Table)?;
         console::result("")?;
 
-        let mut lines = describe(&answer, &muniment_findings::words::records(count, withheld));
+        let mut lines = describe(&answer, &muniment_reader::words::records(count, withheld));
         lines.extend(caveat.map(|text| ("licences", text.to_owned())));
         lines.extend(basis.lines());
         print_one(output, &lines, &Value::Null)?;
@@ -152,7 +152,7 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
     let body = &valid.checkpoint.body;
     let mut lines = vec![
         ("question", query::in_words(answer.question(), utc)),
-        ("answer", format!("{records}, {}", muniment_findings::words::extent(answer))),
+        ("answer", format!("{records}, {}", muniment_reader::words::extent(answer))),
         ("ledger", format!("{}, suite {}", body.origin, body.suite)),
         ("as of", format!("tree size {}; later leaves are not covered, whatever their time", body.size)),
         ("cosigned", format!("{}, to the second, by the members' clocks", cosigned_by(answer))),

@@ -146,8 +146,8 @@ fn describe(package: &Package) -> Vec<Line> {
             "answer",
             format!(
                 "{}, {}",
-                muniment_findings::words::records(package.matches(), 0),
-                muniment_findings::words::extent(answer)
+                muniment_reader::words::records(package.matches(), 0),
+                muniment_reader::words::extent(answer)
             ),
         ));
         lines.extend(question.misses_confidential().then(|| ("not covered", query::CONFIDENTIAL.to_owned())));
@@ -156,7 +156,7 @@ fn describe(package: &Package) -> Vec<Line> {
     }
     lines.push((
         "receipts",
-        muniment_findings::words::records(package.case_records().count(), package.withheld()),
+        muniment_reader::words::records(package.case_records().count(), package.withheld()),
     ));
     lines.extend(
         package.stamps.iter().map(|(size, it)| ("time stamp", format!("tree size {size}: {}", stamp(it)))),

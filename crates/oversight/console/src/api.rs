@@ -1,6 +1,5 @@
 //! The API that the page calls. Ledger methods pass through as protobuf, unverified; the rest use JSON.
 
-use std::io;
 use std::sync::Arc;
 
 use axum::extract::{Path, State};
@@ -11,9 +10,9 @@ use axum::routing::post;
 use axum::{Extension, Router};
 use bytes::Bytes;
 use muniment_client::{Client, RawRead};
-use muniment_findings::{Ledger, Proof};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::Proposal;
+use muniment_reader::{Ledger, Proof};
 use muniment_sharing::Sharing;
 use muniment_sharing::waiting::Deadlines;
 use serde::Serialize;
@@ -43,8 +42,8 @@ pub(crate) type Shared = State<Arc<Api>>;
 
 impl Api {
     /// The pages, and the calls that only read.
-    pub(crate) fn routes(self) -> io::Result<Router> {
-        Ok(assets::routes()?.merge(reads(self)))
+    pub(crate) fn routes(self) -> Result<Router, crate::Error> {
+        Ok(assets::routes().map_err(crate::Error::Pages)?.merge(reads(self)))
     }
 
     pub(crate) const fn ledger(&self, unproven: bool) -> Ledger<'_> {
@@ -52,7 +51,7 @@ impl Api {
         Ledger { client: &self.client, freshness: self.freshness, proof }
     }
 
-    pub(crate) async fn sharing(&self) -> anyhow::Result<Sharing<'_>> {
+    pub(crate) async fn sharing(&self) -> muniment_sharing::Result<Sharing<'_>> {
         Box::pin(Sharing::open(&self.client, self.freshness)).await
     }
 }

@@ -47,7 +47,7 @@ use self::room::Room;
 pub use self::settings::Settings;
 pub use self::socket::ping;
 use crate::api::Api;
-use crate::{headers, random};
+use crate::{Error, headers, random};
 
 /// How the origin of each ledger of `munimentd dev` begins.
 const DEVELOPMENT_ORIGIN: &str = "dev.anhui.example/ledger/";
@@ -81,7 +81,7 @@ struct Console {
 type Shared = State<Arc<Console>>;
 
 impl Console {
-    fn routes(api: Api, private_client: Client, login: Login) -> anyhow::Result<Router> {
+    fn routes(api: Api, private_client: Client, login: Login) -> Result<Router, Error> {
         private_client.keep_to_own_bureau();
 
         let (bureau, pages) = (own_bureau(&api)?, api.clone().routes()?);
@@ -121,11 +121,7 @@ fn own_bureau(api: &Api) -> Result<BureauNumber, UsageError> {
 }
 
 /// The routes of a console without a login.
-pub(crate) fn demo(
-    api: Api,
-    private_client: Client,
-    subject_keys: Option<PathBuf>,
-) -> anyhow::Result<Router> {
+pub(crate) fn demo(api: Api, private_client: Client, subject_keys: Option<PathBuf>) -> Result<Router, Error> {
     let trust = api.client.trust();
     if !trust.origin.starts_with(DEVELOPMENT_ORIGIN) {
         let what = format!(
@@ -155,7 +151,7 @@ impl Server {
     ///
     /// # Errors
     /// If the keys are missing or another bureau's, or the socket cannot be created.
-    pub fn bind(api: Api, private_client: Client, file: &Path, settings: &Settings) -> anyhow::Result<Self> {
+    pub fn bind(api: Api, private_client: Client, file: &Path, settings: &Settings) -> Result<Self, Error> {
         let keys = actor::keys(&api, settings)?;
         let year = Year::of(now()).ok_or_else(|| UsageError("this machine's clock is wrong".to_owned()))?;
         keys.key(year).map_err(|error| UsageError(format!("{}: {error}", settings.keys.display())))?;

@@ -2,11 +2,13 @@
 
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use muniment_client::{Class, Error, QueryError};
+use muniment_client::{Class, QueryError};
 use muniment_core::Reason;
-use muniment_findings::Refusal;
+use muniment_findings::{Refusal, RequestError};
 use muniment_io::{UsageError, console};
 use serde::Serialize;
+
+use crate::Error;
 
 /// The code of a refusal or a warning for which the page has no text of its own. It shows the English one.
 pub(crate) const UNWORDED: &str = "unworded";
@@ -78,6 +80,10 @@ impl Failure {
         self
     }
 
+    fn other(error: &dyn std::error::Error) -> Self {
+        Self::of_class(Class::Other, console::describe(error))
+    }
+
     /// The classes are those of the command line's exit codes.
     fn of_class(class: Class, message: String) -> Self {
         let (status, class) = match class {
@@ -92,27 +98,88 @@ impl Failure {
     }
 }
 
-impl<E: Into<anyhow::Error>> From<E> for Failure {
-    fn from(error: E) -> Self {
-        let error: anyhow::Error = error.into();
-        let message = console::describe(error.as_ref());
-        if let Some(Refusal { code, leaves, .. }) = error.downcast_ref() {
-            let mut failure = Self::refused(code, message);
-            failure.0.leaves = leaves.iter().map(|it| it.0).collect();
-            return failure;
-        }
-        if let Some(refusal) = error.downcast_ref::<muniment_sharing::Refusal>() {
-            return Self::refused(refusal.code.unwrap_or(UNWORDED), message);
+impl From<muniment_reader::Error> for Failure {
+    fn from(error: muniment_reader::Error) -> Self {
+        let message = console::describe(&error);
+        if let muniment_reader::Error::OldRules { .. } = error {
+            return Self::refused("old_rules", message);
         }
 
-        let call = error.downcast_ref::<Error>();
-        let class = call.map(Error::class).or_else(|| error.downcast_ref().map(QueryError::class));
-        let own = if error.is::<UsageError>() { Class::Malformed } else { Class::Other };
-        let mut failure = Self::of_class(class.unwrap_or(own), message);
-        failure.0.reason = call.and_then(Error::reason).map(Reason::name);
-        failure.0.advice = call.map(Error::advice);
+        let mut failure = Self::of_class(error.class(), message);
+        if let muniment_reader::Error::Call(call) = error.cause() {
+            failure.0.reason = call.reason().map(Reason::name);
+            failure.0.advice = Some(call.advice());
+        }
         failure
     }
+}
+
+impl From<Refusal> for Failure {
+    fn from(refusal: Refusal) -> Self {
+        let mut failure = Self::refused(refusal.code, refusal.to_string());
+        failure.0.leaves = refusal.leaves.iter().map(|leaf| leaf.0).collect();
+        failure
+    }
+}
+
+impl From<RequestError> for Failure {
+    fn from(error: RequestError) -> Self {
+        match error {
+            RequestError::Read(error) => error.into(),
+            RequestError::Refused(refusal) => refusal.into(),
+        }
+    }
+}
+
+impl From<muniment_sharing::Error> for Failure {
+    fn from(error: muniment_sharing::Error) -> Self {
+        match error {
+            muniment_sharing::Error::Read(error) => error.into(),
+            muniment_sharing::Error::Refused(refusal) => {
+                Self::refused(refusal.code.unwrap_or(UNWORDED), refusal.to_string())
+            }
+            muniment_sharing::Error::Unreadable(message) => Self::of_class(Class::Other, message),
+        }
+    }
+}
+
+impl From<muniment_evidence::Error> for Failure {
+    fn from(error: muniment_evidence::Error) -> Self {
+        match error {
+            muniment_evidence::Error::Read(error) => error.into(),
+            other => Self::other(&other),
+        }
+    }
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Read(error) => error.into(),
+            other => Self::other(&other),
+        }
+    }
+}
+
+/// Converts the errors of a call as [`muniment_reader::Error`] does, and the others without a class.
+macro_rules! failures {
+    (read: $($read:ty),+; other: $($other:ty),+) => {
+        $(impl From<$read> for Failure {
+            fn from(error: $read) -> Self {
+                muniment_reader::Error::from(error).into()
+            }
+        })+
+        $(impl From<$other> for Failure {
+            fn from(error: $other) -> Self {
+                Self::other(&error)
+            }
+        })+
+    };
+}
+
+failures! {
+    read: muniment_client::Error, QueryError, UsageError, tokio::task::JoinError;
+    other: std::io::Error, serde_json::Error, axum::Error, axum::http::Error, tokio::sync::AcquireError, tokio::sync::oneshot::error::RecvError
 }
 
 impl IntoResponse for Failure {

@@ -13,6 +13,7 @@
 mod api;
 mod assets;
 pub mod console;
+mod error;
 mod failure;
 mod gzip;
 mod headers;
@@ -22,13 +23,13 @@ mod sharing;
 mod store;
 
 pub use api::Api;
+pub use error::Error;
 pub use local::Local;
 pub use muniment_sharing::waiting::Deadlines;
 pub use store::{Activity, SharedStore, StoreUse};
 
-fn random() -> anyhow::Result<[u8; 32]> {
+fn random() -> Result<[u8; 32], Error> {
     let mut bytes = [0; 32];
-    getrandom::fill(&mut bytes)
-        .map_err(|error| anyhow::anyhow!("cannot generate random numbers: {error}"))?;
+    getrandom::fill(&mut bytes).map_err(Error::Random)?;
     Ok(bytes)
 }

@@ -4,7 +4,6 @@ use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
@@ -15,7 +14,7 @@ use muniment_core::{Hash, Suite};
 use tokio::net::TcpListener;
 
 use crate::api::Api;
-use crate::{console, headers, random};
+use crate::{Error, console, headers, random};
 
 const TOKEN: &str = "x-muniment-token";
 
@@ -32,7 +31,7 @@ impl Local {
     ///
     /// # Errors
     /// If the port is taken.
-    pub async fn explorer(api: Api, port: u16) -> anyhow::Result<Self> {
+    pub async fn explorer(api: Api, port: u16) -> Result<Self, Error> {
         Self::bind(api.routes()?, port).await
     }
 
@@ -46,15 +45,16 @@ impl Local {
         private_client: Client,
         subject_keys: Option<PathBuf>,
         port: u16,
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self, Error> {
         Self::bind(console::demo(api, private_client, subject_keys)?, port).await
     }
 
-    async fn bind(routes: Router, port: u16) -> anyhow::Result<Self> {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await;
-        let listener =
-            listener.with_context(|| format!("cannot listen on port {port}; choose another with --port"))?;
-        let (address, token) = (listener.local_addr()?, Hash(random()?).to_string());
+    async fn bind(routes: Router, port: u16) -> Result<Self, Error> {
+        let refused = |error| Error::Listen(port, error);
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port)).await.map_err(refused)?;
+        let address = listener.local_addr().map_err(refused)?;
+
+        let token = Hash(random()?).to_string();
         let guard = Arc::new(Guard::new(address.port(), &token));
         let routes = routes.layer(from_fn_with_state(guard, admit)).layer(map_response(headers::add));
         Ok(Self { listener, routes, address: format!("http://{address}/#token={token}") })

@@ -10,13 +10,13 @@ use bytes::Bytes;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_core::v1::{Period, Question, Side};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
-use muniment_findings::reports::{
-    Cases, Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
-    TERMINALS,
-};
-use muniment_findings::search::{BureauNames, corrected_since};
-use muniment_findings::{Basis, Ledger, NewerRules, Parties, Reader, Source};
+use muniment_findings::Evaluator;
+use muniment_findings::reports::{Cases, Listed, Reconciliation, ReviewOptions, Selection, Shown, TERMINALS};
+use muniment_findings::search::corrected_since;
+use muniment_findings_cache::WithStore;
 use muniment_io::{UsageError, now};
+use muniment_reader::search::BureauNames;
+use muniment_reader::{Basis, Ledger, Parties, Source};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -86,14 +86,14 @@ pub(crate) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Respons
     let source = api.for_reading(request.unproven).await?;
 
     // A damaged store is not used, and so limits nothing.
-    let reports = source.store().and_then(|store| store.reports_around(&period).ok());
+    let reports = source.store.as_ref().and_then(|store| store.reports_around(&period).ok());
     let matched_only_counted = reports.is_some_and(|reports| reports > DIRECT_REPORTS_MAX);
     let listed =
         Listed { matched: !matched_only_counted, involving: bureau.as_deref(), count: request.count() };
 
     let is_stored = matched_only_counted || listed.count == 0;
-    let chosen: &dyn Source = if is_stored { &source } else { &api.ledger(request.unproven) };
-    let report = Box::pin(Reconciliation::read(chosen, &period, listed)).await?;
+    let chosen = if is_stored { source } else { WithStore::direct(source.ledger) };
+    let report = chosen.reconciliation(&period, listed).await?;
     respond(&Reconciled { report, matched_only_counted })
 }
 
@@ -102,7 +102,7 @@ pub(crate) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Res
     let (request, _) = Request::parse(&api, &body)?;
     let periods = [period(request.before)?, period(request.after)?];
     let source = api.for_reading(request.unproven).await?;
-    respond(&Box::pin(Effectiveness::read(&source, periods, TERMINALS)).await?.to_json())
+    respond(&source.effectiveness(periods, TERMINALS).await?.to_json())
 }
 
 /// A period's totals, with some findings of each sort.
@@ -116,7 +116,7 @@ pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response
     };
 
     let source = api.for_reading(request.unproven).await?;
-    respond(&Box::pin(Findings::of_period(&source, &request.period()?, &selection, request.count())).await?)
+    respond(&source.findings(&request.period()?, &selection, request.count()).await?)
 }
 
 /// What concerns a bureau or has returned to it, or the findings about its data, by the time of acceptance.
@@ -135,7 +135,7 @@ pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, F
 
     let source = api.for_reading(request.unproven).await?;
     let shown = Shown::Latest(request.count());
-    let inbox = Box::pin(Inbox::read(&source, &period, |_| Ok(selection.clone()), shown)).await?;
+    let inbox = source.inbox(&period, |_| Ok(selection.clone()), shown).await?;
     respond(&inbox.findings.inbox(request.count())?)
 }
 
@@ -145,7 +145,7 @@ pub(crate) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, F
     let bureau = request.bureau.map(BureauNumber);
 
     let source = api.for_cases(request.unproven).await?;
-    let Cases { mut list, bureaus, basis, .. } = Box::pin(Cases::read(&source)).await?;
+    let Cases { mut list, bureaus, basis, .. } = source.cases().await?;
     list.retain(|case| bureau.is_none() || case.accused() == bureau);
 
     let basis = Basis { records: list.len(), ..basis };
@@ -166,7 +166,7 @@ pub(crate) async fn views(State(api): Shared, body: Bytes) -> Result<Response, F
         .try_collect()
         .await?;
     let since = records.iter().map(|it| it.stub.accepted_at).min().unwrap_or_else(now);
-    let mut reader = Reader::open(&ledger, since).await?;
+    let mut reader = Evaluator::open(&ledger, since).await?;
     let views = reader.views(&records).await?;
     respond(&json!({"views": views.iter().map(|view| view.to_json(&reader.bureaus)).collect::<Value>()}))
 }
@@ -198,8 +198,8 @@ pub(crate) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result
 
     // A search still works under rules that are too new to recompute the owners of names.
     let unproven = api.ledger(true);
-    let mut reader = match Box::pin(Reader::open(&ledger, since)).await {
-        Err(error) if error.is::<NewerRules>() => Box::pin(Reader::open(&unproven, since)).await?,
+    let mut reader = match Box::pin(Evaluator::open(&ledger, since)).await {
+        Err(muniment_reader::Error::NewerRules(..)) => Box::pin(Evaluator::open(&unproven, since)).await?,
         opened => opened?,
     };
 
@@ -221,7 +221,7 @@ pub(crate) async fn review(State(api): Shared, body: Bytes) -> Result<Response, 
     };
 
     let source = api.for_reading(request.unproven).await?;
-    respond(&Box::pin(Review::read(&source, options)).await?.with_counters(ledger).await?)
+    respond(&source.review(options).await?.with_counters(ledger).await?)
 }
 
 pub(crate) fn question(base64: &str) -> Result<Question, UsageError> {

@@ -83,7 +83,7 @@ async fn catalogue(State(api): Shared, body: Bytes) -> Result<Response, Failure>
         entries.push(entry);
         Ok(())
     };
-    sharing.each_entry(search, ENTRIES_MAX + 1, add).await?;
+    sharing.each_entry::<Failure>(search, ENTRIES_MAX + 1, add).await?;
 
     let result = json!({
         "entries": entries.iter().take(ENTRIES_MAX).map(json::entry).collect::<Value>(),
@@ -174,7 +174,7 @@ async fn grants(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
         only = request.leaf.map(|_| grant);
         Ok(())
     };
-    Box::pin(sharing.each_grant(filter, add)).await?;
+    Box::pin(sharing.each_grant::<Failure>(filter, add)).await?;
 
     let unshared = match &only {
         Some(grant) => Some(sharing.unshared_data_sets(grant).await?),
@@ -190,11 +190,11 @@ struct AgendaRows {
 }
 
 impl Agenda for AgendaRows {
-    fn add_task(&mut self, task: Task) -> anyhow::Result<()> {
+    fn add_task(&mut self, task: Task) -> muniment_sharing::Result<()> {
         self.tasks.push(task.urgency(), task.bureau, task.kind.name(), &json::task(&task, self.now))
     }
 
-    fn add_change(&mut self, change: GrantChange) -> anyhow::Result<()> {
+    fn add_change(&mut self, change: GrantChange) -> muniment_sharing::Result<()> {
         let Event { bureau, action, .. } = change.event;
         self.changes.push(change.effective_at(), bureau, action, &json::change(&change))
     }

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::http::StatusCode;
 use muniment_client::Client;
-use muniment_findings::{Follower, Ledger, Need, Source as _, WithStore};
+use muniment_findings_cache::{Follower, Need, WithStore};
+use muniment_reader::Ledger;
 use parking_lot::Mutex;
 use serde_json::json;
 
@@ -119,19 +120,19 @@ impl Api {
         let source = open(self.ledger(unproven), store, Need::Recent, notify).await?;
 
         match filling {
-            Some(failure) if source.store().is_none() => Err(failure),
+            Some(failure) if source.store.is_none() => Err(failure),
             _ => Ok(source),
         }
     }
 
     /// The source for the list of cases, which a direct read can give even during a first fill.
-    pub(crate) async fn for_cases(&self, unproven: bool) -> anyhow::Result<WithStore<Ledger<'_>>> {
+    pub(crate) async fn for_cases(&self, unproven: bool) -> muniment_reader::Result<WithStore<Ledger<'_>>> {
         let store = if unproven { None } else { self.wanted_store().await };
         open(self.ledger(unproven), store, Need::Recent, None).await
     }
 
     /// The source for a reply or a case. Those have deadlines, so they do not wait for a first fill.
-    pub(crate) async fn for_writing(&self) -> anyhow::Result<WithStore<Ledger<'_>>> {
+    pub(crate) async fn for_writing(&self) -> muniment_reader::Result<WithStore<Ledger<'_>>> {
         let store = self.wanted_store().await;
         open(self.ledger(false), store, Need::Current, store.map(|store| store.notify)).await
     }
@@ -147,7 +148,7 @@ async fn open<'a>(
     store: Option<&SharedStore>,
     need: Need,
     notify: Option<fn(&str)>,
-) -> anyhow::Result<WithStore<Ledger<'a>>> {
+) -> muniment_reader::Result<WithStore<Ledger<'a>>> {
     let dir = store.map(|store| store.dir.as_path());
     WithStore::open(ledger, dir, need, Arc::new(notify.unwrap_or(|_| {}))).await
 }

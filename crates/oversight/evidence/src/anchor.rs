@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use anyhow::Context as _;
 use muniment_client::Client;
 use muniment_core::checkpoint::{Checkpoint, CosignedAt};
 use muniment_core::trust::TrustFile;
@@ -15,7 +14,7 @@ use muniment_io::now;
 use muniment_proto::submission::Level;
 
 use crate::token::{ANCHOR_BYTES_MAX, check_opaque};
-use crate::{Authorities, Fault, Stamp, Token};
+use crate::{Authorities, Error, Fault, Result, Stamp, Token};
 
 const SYSTEM: &str = "system:muniment-anchor";
 /// The actor of a token that its submitter declares opaque. Any other token that cannot be checked is junk.
@@ -48,7 +47,7 @@ pub async fn anchor(
     note_file: &Path,
     reply_file: &Path,
     authorities: Option<&Authorities>,
-) -> anyhow::Result<Anchoring> {
+) -> Result<Anchoring> {
     let read = |file: &Path| {
         muniment_io::read_small(file, FILE_BYTES_MAX)
             .map_err(|it| Fault::malformed(it).in_file(file.display()))
@@ -120,7 +119,7 @@ async fn submit(
     system: &str,
     anchored: Anchored,
     references: Vec<u64>,
-) -> anyhow::Result<LeafIndex> {
+) -> Result<LeafIndex> {
     let prepared = client.prepare(Record {
         actor: Some(Actor { system: system.to_owned(), ..Actor::default() }),
         occurred_at: Some(Time::at(now())),
@@ -129,5 +128,6 @@ async fn submit(
         ..Record::default()
     })?;
     let submitted = Box::pin(client.submit(&prepared, Level::Committed)).await?;
-    Ok(submitted.place.context("the member did not name the anchor's leaf: run the command again")?.leaf)
+    let unnamed = || Error::incomplete("the member did not name the anchor's leaf: run the command again");
+    Ok(submitted.place.ok_or_else(unnamed)?.leaf)
 }

@@ -12,7 +12,6 @@ mod titles;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use anyhow::Context as _;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Answer, Client, LedgerRecord, QueryOptions};
 use muniment_core::answer::file;
@@ -27,7 +26,7 @@ use self::selection::Selection;
 use self::stamps::Stamps;
 use crate::package::entry::Entry;
 use crate::package::writer::Writer;
-use crate::{Authorities, Basis, Package, Progress, package};
+use crate::{Authorities, Basis, Error, Package, Progress, Result, package};
 
 const README: &str = include_str!("export/README.txt");
 /// How many records or receipts are fetched at once.
@@ -77,7 +76,7 @@ impl Options<'_> {
     }
 
     /// Asks for the records that a package adds.
-    async fn ask(&self, client: &Client, question: Question) -> anyhow::Result<Answer> {
+    async fn ask(&self, client: &Client, question: Question) -> Result<Answer> {
         let options =
             QueryOptions { question, freshness: self.freshness, unproven: self.is_stale(), page_size: None };
         Ok(Box::pin(client.query(options)).await?)
@@ -92,7 +91,7 @@ pub async fn export(
     client: &Client,
     wanted: Wanted<'_>,
     options: &Options<'_>,
-) -> anyhow::Result<(Package, Vec<String>)> {
+) -> Result<(Package, Vec<String>)> {
     let mut writer = Writer::create(options.target, client.trust().suite)?;
     let mut selection = Box::pin(select(client, wanted, &mut writer, options)).await?;
     let lacking = Box::pin(selection.add_background(client, options)).await?;
@@ -111,10 +110,11 @@ pub async fn export(
     // keeps its handovers. It does not on a ledger that has outgrown the verifiers of those scripts.
     let keeps_handovers = !options.short_receipts && !roster.has_long_list();
     let fetch = async |leaf: LeafIndex| {
-        let checkpoint =
-            stamps.covering(leaf).with_context(|| format!("no cosigned checkpoint covers leaf {leaf}"))?;
+        let checkpoint = stamps
+            .covering(leaf)
+            .ok_or_else(|| Error::Incomplete(format!("no cosigned checkpoint covers leaf {leaf}")))?;
         let text = Box::pin(client.receipt_under(leaf, checkpoint, &roster)).await?.text;
-        let mut receipt = Receipt::decode(&text)?;
+        let mut receipt = Receipt::decode(&text).map_err(Error::incomplete)?;
 
         if !keeps_handovers || !selection.leaves.contains_key(&leaf) {
             receipt.handovers.clear();
@@ -122,7 +122,7 @@ pub async fn export(
         if selection.stubs_only.contains(&leaf) {
             withhold_body(client, &mut receipt)?;
         }
-        anyhow::Ok((leaf, receipt.encode()))
+        Ok::<_, Error>((leaf, receipt.encode()))
     };
 
     // Names get no stamps of their own, which would be the ledger's oldest.
@@ -138,16 +138,16 @@ pub async fn export(
     let authorities = if let Tokens::Under(authorities) = options.tokens { Some(authorities) } else { None };
     let trust = client.current_trust();
     let package = Package::verify(&writer.close()?, Basis::Trust(&trust), authorities, options.progress)
-        .context("the exported package does not verify")?;
+        .map_err(|fault| fault.in_file("the exported package does not verify"))?;
     writer.finish()?;
     warnings.extend(lacking.into_iter().chain(left_out).chain(stamps.warnings()));
     Ok((package, warnings))
 }
 
 /// Makes a receipt prove only its stub.
-fn withhold_body(client: &Client, receipt: &mut Receipt) -> anyhow::Result<()> {
+fn withhold_body(client: &Client, receipt: &mut Receipt) -> Result<()> {
     let trust = client.trust();
-    let checked = receipt.leaf.check(trust.suite, &trust.ledger_id)?;
+    let checked = receipt.leaf.check(trust.suite, &trust.ledger_id).map_err(Error::incomplete)?;
     receipt.leaf.withhold(&checked);
     Ok(())
 }
@@ -158,7 +158,7 @@ async fn select(
     wanted: Wanted<'_>,
     writer: &mut Writer,
     options: &Options<'_>,
-) -> anyhow::Result<Selection> {
+) -> Result<Selection> {
     let (mut selection, mut done) = (Selection::default(), 0);
     let mut add = |found: &LedgerRecord| {
         done += 1;

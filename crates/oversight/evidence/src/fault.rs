@@ -3,6 +3,7 @@
 use std::fmt::Display;
 use std::io;
 
+use muniment_client::Class;
 use muniment_core::verify::Outcome;
 use thiserror::Error;
 
@@ -33,6 +34,14 @@ impl Fault {
 
     pub(crate) fn undecidable(reason: impl Display) -> Self {
         Self::new(Outcome::Undecidable, reason)
+    }
+
+    pub(crate) const fn class(&self) -> Class {
+        match self.outcome {
+            Outcome::Tampered | Outcome::Convicted => Class::Tampered,
+            Outcome::Undecidable => Class::Unavailable,
+            Outcome::Malformed | Outcome::Verified => Class::Malformed,
+        }
     }
 
     /// Names the file that has the fault.

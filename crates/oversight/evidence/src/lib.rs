@@ -14,6 +14,7 @@
 mod anchor;
 mod answer_lines;
 mod digest;
+mod error;
 mod export;
 mod fault;
 mod line_feeds;
@@ -24,6 +25,7 @@ mod token;
 
 pub use anchor::{Anchoring, anchor};
 pub use answer_lines::read_answer_lines;
+pub use error::{Error, Result};
 pub use export::{Options, Tokens, Wanted, export};
 pub use fault::Fault;
 pub use package::{Agreement, Basis, Bureaus, Package, Row, StampCounts, Stamping, Title, Unlisted};

@@ -41,8 +41,10 @@ pub fn write(
     package: &Package,
     verifier: Verifier<'_>,
     progress: &dyn Fn(Progress),
-) -> anyhow::Result<()> {
+) -> io::Result<()> {
     let directory = Directory::new(package);
+    let receipt = |leaf| package.receipt(leaf).map_err(io::Error::other);
+
     begin(page, front::result(package))?;
     writeln!(page, "{}", front::facts(package, &directory, verifier)?)?;
     writeln!(page, "{}{}", heading("有关单位", "Bureaus concerned"), directory.concerned())?;
@@ -60,7 +62,7 @@ pub fn write(
         let (matches, added): (Vec<_>, Vec<_>) = package.case_records().partition(|(_, row)| row.is_match);
         for (done, (leaf, row)) in matches.into_iter().chain(added).enumerate() {
             step(done);
-            writeln!(page, "{}", front::table_row((package, &directory), row, &package.receipt(leaf)?.0))?;
+            writeln!(page, "{}", front::table_row((package, &directory), row, &receipt(leaf)?.0))?;
         }
         writeln!(page, "</table>")?;
     }
@@ -72,16 +74,15 @@ pub fn write(
     }
     for (done, (leaf, row)) in package.case_records().enumerate() {
         step(total + done);
-        writeln!(page, "{}", record::section((package, &directory), row, &package.receipt(leaf)?.0)?)?;
+        writeln!(page, "{}", record::section((package, &directory), row, &receipt(leaf)?.0)?)?;
     }
     // Without a question, the exporter may have selected one of these for what else it says.
     let last_approvals = package.bureaus.agreements.iter().filter_map(|it| it.leaves.last());
     for leaf in last_approvals.filter(|leaf| package.answer.is_none() && package.records[leaf].is_name) {
-        let section =
-            record::section((package, &directory), &package.records[leaf], &package.receipt(*leaf)?.0)?;
+        let section = record::section((package, &directory), &package.records[leaf], &receipt(*leaf)?.0)?;
         writeln!(page, "{section}")?;
     }
-    Ok(end(page)?)
+    end(page)
 }
 
 /// Writes what the result rests on, from a new page.
@@ -90,7 +91,7 @@ fn write_basis(
     package: &Package,
     directory: &Directory<'_>,
     verifier: Verifier<'_>,
-) -> anyhow::Result<()> {
+) -> io::Result<()> {
     writeln!(page, "{}<ol>", Html::both("本报告不能证明", "What is not proven").within("h2", "appendix"))?;
     for (chinese, english) in summary::NOT_PROVEN {
         writeln!(page, "{}", Html::both(chinese, english).within("li", ""))?;

@@ -6,14 +6,15 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::CaseGround;
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{self, CaseClosed, Leaf, Record};
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_core::v1::{CaseClosed, Leaf, Record};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
+use muniment_reader::Result;
 
+use crate::error::{Refusal, RequestError};
 use crate::finding::Finding;
 use crate::follow_up::{Case, CaseState};
-use crate::packed::packed;
-use crate::read::Reader;
-use crate::refusal::Refusal;
+use crate::packed;
+use crate::read::Evaluator;
 use crate::replying::check_seen;
 use crate::reports::{Findings, Selection};
 
@@ -40,7 +41,7 @@ impl AwaitingCase {
     }
 }
 
-impl Reader<'_> {
+impl Evaluator<'_> {
     /// The cases that await a reply, oldest first.
     #[must_use]
     pub fn awaiting_cases(&self) -> Vec<AwaitingCase> {
@@ -97,7 +98,7 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn judged_cases(&mut self, is_wanted: impl Fn(&Case) -> bool) -> anyhow::Result<Vec<Case>> {
+    pub async fn judged_cases(&mut self, is_wanted: impl Fn(&Case) -> bool) -> Result<Vec<Case>> {
         let cases: Vec<Case> = self.cases().filter(|it| is_wanted(it)).cloned().collect();
         let closed = cases.iter().filter(|it| it.closing.is_some()).flat_map(|it| it.leaves.iter().copied());
         let records = self.get_all(closed.collect::<Vec<_>>()).await?;
@@ -115,7 +116,7 @@ impl Reader<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn findings_of_case(&mut self, case: &Case) -> anyhow::Result<Vec<Finding>> {
+    pub async fn findings_of_case(&mut self, case: &Case) -> Result<Vec<Finding>, RequestError> {
         let records = self.records_of_case(case.leaf).await?;
         let found = Findings::of_records(
             self,
@@ -135,7 +136,7 @@ impl Reader<'_> {
         &mut self,
         ground: &CaseGround,
         leaves: &BTreeSet<LeafIndex>,
-    ) -> anyhow::Result<(Record, bool)> {
+    ) -> Result<(Record, bool), RequestError> {
         if leaves.len() > REPEATED_MAX {
             let what = format!("a case has at most {REPEATED_MAX} records: open several");
             return Err(Refusal::new("too_many_records", &[], what).into());
@@ -172,7 +173,7 @@ impl Reader<'_> {
         leaf: LeafIndex,
         (outcome, finding): (v1::Result, String),
         seen: Option<LeafIndex>,
-    ) -> anyhow::Result<(Record, Vec<LeafIndex>)> {
+    ) -> Result<(Record, Vec<LeafIndex>), RequestError> {
         let case = self.case(leaf)?;
         if let Some(closing) = case.closing_in_words() {
             let what = format!("case {leaf} is closed already, {closing}. To decide again, open a new one");

@@ -11,15 +11,16 @@ use muniment_core::tag::{TagKeys, Year};
 use muniment_core::v1::Side;
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, LeafIndex, UnixMillis};
+use muniment_reader::corrections::copies::content;
+use muniment_reader::statement::Statement;
+use muniment_reader::{Bureaus, Result, Source};
 use serde::Serialize;
 
 pub use self::key_history::KeyHistory;
 use self::search::{Search, body};
-use crate::corrections::copies::content;
+use crate::RequestError;
 use crate::finding::Finding;
-use crate::names::Bureaus;
-use crate::read::{Reader, Source};
-use crate::statement::Statement;
+use crate::read::Evaluator;
 use crate::view::View;
 
 /// Two sides' reports with one exchange ID are one use if their times differ by no more than this.
@@ -85,11 +86,11 @@ impl Usage {
     ///
     /// # Errors
     /// If a call fails, or `keys` lacks a key that has replaced another.
-    pub async fn read(source: &dyn Source, keys: &TagKeys, tags: &[Vec<u8>]) -> anyhow::Result<Self> {
+    pub async fn read(source: &dyn Source, keys: &TagKeys, tags: &[Vec<u8>]) -> Result<Self, RequestError> {
         let history = KeyHistory::read(source, keys.bureau()).await?;
         history.check_current(keys)?;
 
-        let mut reader = Reader::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
+        let mut reader = Evaluator::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
         let mut search = Search::new(&mut reader, keys.bureau());
         let corrected = Box::pin(search.uses(tags)).await?;
         let not_covered = gaps(keys, &history.destroyed, &search);

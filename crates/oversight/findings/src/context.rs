@@ -31,25 +31,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_reader::corrections::{Correction, with_corrections};
+use muniment_reader::{Corrections, Owners};
 
 pub(crate) use self::counting::Counting;
 use self::judge::Judge;
 pub(crate) use self::needs::Needs;
 use self::parallel::RowTotals;
-use crate::corrections::reused_ids::ReusedIds;
-use crate::corrections::{Correction, Corrections, with_corrections};
 use crate::follow_up::FollowUp;
 use crate::grants::Grants;
 use crate::licences::Licences;
-use crate::names::Owners;
 use crate::recount::Recount;
+use crate::reused_ids::ReusedIds;
 use crate::view::View;
 
 /// Everything besides a record itself on which its findings depend.
-pub(crate) struct Context {
-    pub(crate) owners: Owners,
+pub struct Context {
+    pub owners: Owners,
     pub(crate) corrections: Corrections,
-    pub(crate) follow_up: FollowUp,
+    pub follow_up: FollowUp,
     pub(crate) grants: Grants,
     pub(crate) licences: Licences,
     /// By grant. One that could not be recounted is missing.
@@ -65,7 +65,7 @@ pub(crate) struct Context {
 }
 
 impl Context {
-    pub(crate) fn new(owners: Owners, corrections: Corrections, follow_up: FollowUp) -> Self {
+    pub fn new(owners: Owners, corrections: Corrections, follow_up: FollowUp) -> Self {
         Self {
             owners,
             corrections,
@@ -81,7 +81,7 @@ impl Context {
     }
 
     /// A record's view. What it [needs](Self::needs) must have been supplied.
-    pub(crate) fn view(&self, found: &LedgerRecord) -> View {
+    pub fn view(&self, found: &LedgerRecord) -> View {
         let Some(judge) = Judge::new(self, found) else {
             let mut view = View::unread(found);
             self.add_answers(found, &mut view);

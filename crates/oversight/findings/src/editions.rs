@@ -6,10 +6,10 @@ use muniment_client::LedgerRecord;
 use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::Record;
 use muniment_core::{LeafIndex, Stub, UnixMillis};
+use muniment_reader::corrections::Correction;
 use muniment_state_machine::state::period::Period;
 
 use crate::context::Context;
-use crate::corrections::Correction;
 use crate::finding::LatePaperwork;
 
 /// A decision with its leaf and stub.

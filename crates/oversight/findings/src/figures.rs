@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 
 use chrono::NaiveDate;
 use muniment_core::UnixMillis;
+use muniment_reader::Bureaus;
 use serde_json::{Map, Value, json};
 
 pub use self::audience::Audience;
@@ -17,12 +18,12 @@ pub(crate) use self::audience::Whose;
 use self::paperwork::Paperwork;
 use self::pilot::Pilot;
 use self::reporting::Reporting;
-pub(crate) use self::states::{Span, States, Subject, is_counted};
+pub use self::states::is_counted;
+pub(crate) use self::states::{Span, States, Subject};
 use crate::exchanges::{Exchange, Report};
 use crate::finding::{Finding, State};
 use crate::local_days::{ByQuarter, by_local_day, quarter_of};
-use crate::names::Bureaus;
-use crate::sum::summed;
+use crate::summed;
 use crate::view::View;
 
 /// The columns of a CSV file by bureau that count findings.
@@ -84,12 +85,12 @@ impl Figures {
     }
 
     /// Counts a record of the period.
-    pub(crate) fn add_view(&mut self, view: &View, report: Option<&Report>, stated_at: UnixMillis) {
+    pub fn add_view(&mut self, view: &View, report: Option<&Report>, stated_at: UnixMillis) {
         self.reporting.add_view(view, report, stated_at);
     }
 
     /// Counts an exchange on the day of `at`.
-    pub(crate) fn add_exchange(&mut self, exchange: &Exchange, at: UnixMillis, now: UnixMillis) {
+    pub fn add_exchange(&mut self, exchange: &Exchange, at: UnixMillis, now: UnixMillis) {
         self.on_day_of(at).add_exchange(exchange, now);
         self.reporting.add_exchange(exchange);
     }

@@ -4,12 +4,12 @@ mod json;
 mod state;
 mod words;
 
-pub use muniment_core::follow_up::FindingType;
 use muniment_core::{LeafIndex, UnixMillis};
+use muniment_reader::statement::Statement;
 
 pub use self::state::{Reason, State};
 use crate::follow_up::{CaseMark, Replied};
-use crate::statement::Statement;
+pub use muniment_core::follow_up::FindingType;
 
 /// A record has one finding for each type and bureau.
 pub(crate) type Key = (FindingType, Option<u32>);

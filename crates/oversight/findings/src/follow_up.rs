@@ -16,20 +16,20 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, UnixMillis};
+use muniment_reader::Supervisors;
 
 pub use self::case::{Case, CaseMark, CaseState, Closing, Doubt};
 pub(crate) use self::decision::{DecidedBy, Decision};
 use self::dismissals::Dismissed;
 pub use self::reply::{Replied, Reply};
 use crate::finding::Finding;
-use crate::names::Supervisors;
 
 /// The kinds that [`FollowUp::add`] needs.
-pub(crate) const KINDS: [Kind; 3] = [Kind::CaseOpened, Kind::CaseClosed, Kind::Annotated];
+pub const KINDS: [Kind; 3] = [Kind::CaseOpened, Kind::CaseClosed, Kind::Annotated];
 
 /// The replies and cases that the caller may read.
 #[derive(Debug, Default)]
-pub(crate) struct FollowUp {
+pub struct FollowUp {
     /// By each leaf that they name, directly or through its case. Oldest first.
     replies: BTreeMap<LeafIndex, Vec<Arc<Reply>>>,
     /// The replies for all, by their target's submitter, their own, and their type. Oldest first.

@@ -12,10 +12,8 @@ use muniment_core::grant_index::Order;
 use muniment_core::terms::cited;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
-use muniment_proto::v1::AuthorisationState;
-use muniment_state_machine::state::entities::{Authorisation, AuthorisationVersion};
-use muniment_state_machine::state::period::Period;
+use muniment_core::{BureauNumber, Kind, LeafIndex};
+use muniment_reader::Parties;
 
 use self::applicants::Applicants;
 use self::group::Group;
@@ -23,10 +21,9 @@ pub(crate) use self::group::Sought;
 pub(crate) use self::history::History;
 pub use self::listing::each_grant;
 use crate::context::Context;
-use crate::names::Parties;
 
 /// The kinds that [`Grants::add`] needs.
-pub(crate) const DECISIONS: [Kind; 7] = [
+pub const DECISIONS: [Kind; 7] = [
     Kind::SharingApplied,
     Kind::AuthorisationGranted,
     Kind::AuthorisationAmended,
@@ -216,75 +213,5 @@ fn terms_of(found: &LedgerRecord) -> Option<&AuthorisationGranted> {
     match found.record.as_ref()?.body.as_ref()? {
         Body::AuthorisationGranted(terms) => Some(terms),
         _ => None,
-    }
-}
-
-/// The terms that apply at a time.
-pub(crate) fn terms_at(authorisation: &Authorisation, at: UnixMillis) -> &AuthorisationVersion {
-    let versions = &authorisation.versions;
-    &versions[versions.iter().rposition(|version| version.effective <= at).unwrap_or(0)]
-}
-
-/// An authorisation's state at a time: `not yet`, `in force`, `suspended`, `expired` or `revoked`.
-#[must_use]
-pub fn state_at(authorisation: &Authorisation, at: UnixMillis) -> &'static str {
-    let is_suspended = authorisation.suspensions.iter().any(|it| it.period.contains(at));
-    state(authorisation.revoked_from, is_suspended, &terms_at(authorisation, at).valid, at)
-}
-
-/// As [`state_at`], by one member's response.
-#[must_use]
-pub fn stated_state_at(stated: &AuthorisationState, at: UnixMillis) -> &'static str {
-    let is_suspended = stated.suspensions.iter().any(|it| Period::of(it.period.as_ref()).contains(at));
-    let valid = stated.versions.iter().rfind(|version| version.effective_ms <= at.0).and_then(|it| it.valid);
-    state(stated.revoked_from_ms.map(UnixMillis), is_suspended, &Period::of(valid.as_ref()), at)
-}
-
-fn state(
-    revoked_from: Option<UnixMillis>,
-    is_suspended: bool,
-    valid: &Period,
-    at: UnixMillis,
-) -> &'static str {
-    match revoked_from {
-        Some(from) if from <= at => "revoked",
-        _ if is_suspended && at < valid.until => "suspended",
-        _ if at < valid.from => "not yet",
-        _ if valid.contains(at) => "in force",
-        _ => "expired",
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use muniment_core::v1::Period;
-    use muniment_proto::v1::{AuthorisationVersion, Suspension};
-
-    use super::*;
-
-    #[test]
-    fn the_status_follows_from_versions_suspensions_and_revocation() {
-        let version = |effective_ms, from_ms, to_ms| AuthorisationVersion {
-            effective_ms,
-            valid: Some(Period { from_ms, to_ms }),
-            ..AuthorisationVersion::default()
-        };
-        let mut state = AuthorisationState {
-            versions: vec![version(0, 10, 20), version(15, 10, 30)],
-            ..Default::default()
-        };
-        let found =
-            |state: &AuthorisationState| [5, 12, 25, 30].map(|now| stated_state_at(state, UnixMillis(now)));
-        assert_eq!(found(&state), ["not yet", "in force", "in force", "expired"]);
-        let period = Some(Period { from_ms: 12, to_ms: 25 });
-        state.suspensions = vec![Suspension { leaf_index: 1, period }];
-        assert_eq!(found(&state), ["not yet", "suspended", "in force", "expired"]);
-
-        let open = vec![Suspension { leaf_index: 1, period: Some(Period { from_ms: 12, to_ms: 0 }) }];
-        let never_resumed = AuthorisationState { suspensions: open, ..state.clone() };
-        assert_eq!(found(&never_resumed), ["not yet", "suspended", "suspended", "expired"]);
-
-        state.revoked_from_ms = Some(25);
-        assert_eq!(found(&state), ["not yet", "suspended", "revoked", "revoked"]);
     }
 }

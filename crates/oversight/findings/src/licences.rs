@@ -10,14 +10,15 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Record};
 use muniment_core::{Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
-pub use muniment_state_machine::rules::LICENCE_DECISIONS;
+use muniment_reader::Parties;
 use muniment_state_machine::rules::{LicenceDecision, cleared_flags};
 
 use self::checks::{Check, Checked};
 pub(crate) use self::wanted::WantedLicences;
 use crate::context::Context;
 use crate::editions::{Edition, Editions};
-use crate::names::Parties;
+use muniment_reader::licence_records::decided_licence;
+use muniment_state_machine::rules::LICENCE_DECISIONS;
 
 /// The body of a use that has L01 or L02.
 #[must_use]
@@ -25,18 +26,6 @@ pub fn flagged_use(found: &LedgerRecord) -> Option<&LicenceUsed> {
     let is_flagged = found.stub.verdict.has(Flag::L01) || found.stub.verdict.has(Flag::L02);
     match found.record.as_ref()?.body.as_ref()? {
         Body::LicenceUsed(used) if is_flagged => Some(used),
-        _ => None,
-    }
-}
-
-/// The issuer and the licence that a decision is about.
-#[must_use]
-pub fn decided_licence(found: &LedgerRecord) -> Option<(&String, &String)> {
-    match found.record.as_ref()?.body.as_ref()? {
-        Body::LicenceIssued(issued) => Some((&issued.issuer, &issued.licence)),
-        Body::LicenceChanged(changed) => Some((&changed.issuer, &changed.licence)),
-        Body::LicenceSuspended(suspended) => Some((&suspended.issuer, &suspended.licence)),
-        Body::LicenceRevoked(revoked) => Some((&revoked.issuer, &revoked.licence)),
         _ => None,
     }
 }

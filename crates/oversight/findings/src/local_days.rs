@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use chrono::NaiveDate;
 use muniment_core::UnixMillis;
+use muniment_reader::words::local;
 
 use crate::sum::{Sign, Sum};
-use crate::words::local;
 
 const QUARTER_MS: u64 = 15 * 60 * 1_000;
 

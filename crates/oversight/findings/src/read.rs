@@ -2,15 +2,12 @@
 
 mod collected;
 mod corrections;
-mod flagged;
-mod governance;
-mod ledger;
+
 mod paired;
 mod period;
 mod retries;
 mod reused_ids;
 mod same_id;
-mod source;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,34 +16,29 @@ use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis};
+use muniment_reader::corrections::copies::{MISUSE, is_forgotten_misuse};
+use muniment_reader::governance::Governed;
+use muniment_reader::reads::{CONCURRENCY, days, from_day_of, get_each, is_permitted, of_kinds, scan_until};
+use muniment_reader::{
+    Basis, Bureaus, Corrections, Directory, Error, Result, Source, Spool, Spooled, Visit, governance,
+};
 
-pub(crate) use self::collected::{Counted, Sink, Split, sort_of_report};
-pub(crate) use self::governance::{Governed, proven as proven_governance};
-pub use self::governance::{NewerRules, adopted_calendars};
-pub use self::ledger::{Ledger, Proof, failure, is_not_permitted};
-pub(crate) use self::ledger::{earliest_acceptance, is_not_found};
+pub use self::collected::{Counted, Sink, Split, sort_of_report};
 use self::paired::Paired;
-pub(crate) use self::period::{days, on_days};
+pub use self::period::on_days;
 use self::same_id::WantedIds;
-pub(crate) use self::same_id::spellings;
-pub use self::source::{Basis, Directory, Source, Visit};
-use crate::DAY_MS;
+pub use self::same_id::spellings;
 use crate::context::{Context, Counting, Needs};
-use crate::corrections::Corrections;
-use crate::corrections::copies::{MISUSE, is_forgotten_misuse};
 use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
-use crate::names::Bureaus;
-use crate::spool::Spool;
-use crate::spooled::Spooled;
+use crate::known::Known;
 use crate::view::View;
 
-/// How many single records are fetched at once.
-pub(crate) const CONCURRENCY: usize = 32;
-
 /// Reads a ledger at one tree size, and makes the views of its records.
-pub struct Reader<'a> {
+pub struct Evaluator<'a> {
     pub(crate) source: &'a dyn Source,
+    /// What need not be read.
+    pub known: Option<&'a dyn Known>,
     /// The bureaus' names.
     pub bureaus: Bureaus,
     /// What the results cover.
@@ -72,12 +64,8 @@ impl Deferred {
         Self { records: Spool::new(), needs: Needs::default() }
     }
 
-    /// Returns a record's view, or else keeps the record for [`Reader::finish`].
-    pub(crate) fn view(
-        &mut self,
-        found: &LedgerRecord,
-        context: &mut Context,
-    ) -> anyhow::Result<Option<View>> {
+    /// Returns a record's view, or else keeps the record for [`Evaluator::finish`].
+    pub(crate) fn view(&mut self, found: &LedgerRecord, context: &mut Context) -> Result<Option<View>> {
         if context.needs(found, &mut self.needs) {
             return self.records.push(found.leaf, &found.into()).map(|()| None);
         }
@@ -85,13 +73,13 @@ impl Deferred {
     }
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Evaluator<'a> {
     /// Reads the names, and the corrections, replies and cases of the records that were accepted at or after
     /// `since`. Members see only its UTC day, which does not tell them which record is being read.
     ///
     /// # Errors
     /// If a call fails, or a governance record cannot be judged.
-    pub async fn open(source: &'a dyn Source, since: UnixMillis) -> anyhow::Result<Self> {
+    pub async fn open(source: &'a dyn Source, since: UnixMillis) -> Result<Self> {
         Self::of_submitter(source, since, None).await
     }
 
@@ -101,7 +89,7 @@ impl<'a> Reader<'a> {
         source: &'a dyn Source,
         since: UnixMillis,
         submitter: Option<BureauNumber>,
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self> {
         let (now, submitters) = (source.now(), submitter.iter().map(|it| it.0).collect());
         let question = Question { submitters, accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
         let (corrections, basis) = Corrections::scan(source, &question, None).await?;
@@ -123,12 +111,13 @@ impl<'a> Reader<'a> {
             submitters.insert(found.leaf, found.stub.submitter.0);
             Ok(())
         };
-        Self::get_each(source, follow_up.targets(), &mut add).await?;
+        get_each(source, follow_up.targets(), &mut add).await?;
         follow_up.place(&submitters);
         read_dismissals(source, &mut follow_up).await?;
 
         let mut reader = Self {
             source,
+            known: None,
             bureaus,
             basis,
             context: Context { upgraded_at, ..Context::new(owners, corrections, follow_up) },
@@ -146,7 +135,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn prepare(&mut self, records: impl Fn(Visit<'_>) -> anyhow::Result<()>) -> anyhow::Result<()> {
+    pub async fn prepare(&mut self, records: impl Fn(Visit<'_>) -> Result<()>) -> Result<()> {
         Box::pin(self.read_unflagged_retries(&records)).await?;
 
         let (mut needs, context) = (Needs::default(), &mut self.context);
@@ -158,10 +147,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Finds the retries without flag S04 whose cases or corrections could change the records' findings.
-    async fn read_unflagged_retries(
-        &mut self,
-        records: &impl Fn(Visit<'_>) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+    async fn read_unflagged_retries(&mut self, records: &impl Fn(Visit<'_>) -> Result<()>) -> Result<()> {
         let has_cases = !self.context.follow_up.cases.is_empty();
         // A citizen's search has found the corrected retries itself.
         let has_corrections =
@@ -190,7 +176,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads the grants that some records cite.
-    pub(crate) async fn read_cited(&mut self, records: &[LedgerRecord]) -> anyhow::Result<()> {
+    pub(crate) async fn read_cited(&mut self, records: &[LedgerRecord]) -> Result<()> {
         let grants = records.iter().filter_map(|it| cited(it.record.as_ref()?)).collect();
         self.supply(Needs { grants, ..Needs::default() }).await
     }
@@ -204,7 +190,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn views(&mut self, records: &[LedgerRecord]) -> anyhow::Result<Vec<View>> {
+    pub async fn views(&mut self, records: &[LedgerRecord]) -> Result<Vec<View>> {
         Box::pin(self.prepare_paired(|visit| records.iter().try_for_each(visit))).await?;
         Ok(records.iter().map(|found| self.view(found)).collect())
     }
@@ -213,10 +199,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn followed_up(
-        &mut self,
-        leaves: &BTreeMap<LeafIndex, BureauNumber>,
-    ) -> anyhow::Result<Vec<View>> {
+    pub async fn followed_up(&mut self, leaves: &BTreeMap<LeafIndex, BureauNumber>) -> Result<Vec<View>> {
         let wanted = leaves
             .iter()
             .filter(|(leaf, submitter)| self.context.follow_up.may_be_about(**leaf, submitter.0));
@@ -234,8 +217,8 @@ impl<'a> Reader<'a> {
     pub(crate) async fn finish(
         &mut self,
         mut deferred: Deferred,
-        mut visit: impl FnMut(&LedgerRecord, View, &Context) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+        mut visit: impl FnMut(&LedgerRecord, View, &Context) -> Result<()>,
+    ) -> Result<()> {
         self.supply(deferred.needs).await?;
         deferred.records.each(|spooled| {
             let found = spooled.try_into()?;
@@ -243,7 +226,7 @@ impl<'a> Reader<'a> {
         })
     }
 
-    async fn supply(&mut self, needs: Needs) -> anyhow::Result<()> {
+    async fn supply(&mut self, needs: Needs) -> Result<()> {
         let Needs { grants, recounts, licences, catalogue, copied_since, late, reused_ids } = needs;
         Box::pin(self.read_reused_ids(reused_ids)).await?;
         if catalogue && self.context.catalogue_changes.is_empty() {
@@ -288,7 +271,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads the corrections again, if those since a time are not all known.
-    pub(crate) async fn read_corrections_since(&mut self, since: Option<UnixMillis>) -> anyhow::Result<()> {
+    pub(crate) async fn read_corrections_since(&mut self, since: Option<UnixMillis>) -> Result<()> {
         let accepted = since.and_then(from_day_of);
         if accepted.is_some_and(|it| Some(it.from_ms) < self.corrections.accepted.map(|it| it.from_ms)) {
             self.corrections.accepted = accepted;
@@ -300,7 +283,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Notes the reports of a misuse that claim one of some times, if their rules version forgets them.
-    async fn read_forgotten(&mut self, times: &BTreeSet<UnixMillis>) -> anyhow::Result<()> {
+    async fn read_forgotten(&mut self, times: &BTreeSet<UnixMillis>) -> Result<()> {
         let Some((first, last)) = times.first().zip(times.last()) else { return Ok(()) };
         let question = Question {
             flags_any: MISUSE.0,
@@ -318,7 +301,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The question names only kinds, so any bureau may ask it, and members do not learn which grants matter.
-    pub(crate) async fn read_grants(&self, mut grants: Grants) -> anyhow::Result<Grants> {
+    pub(crate) async fn read_grants(&self, mut grants: Grants) -> Result<Grants> {
         let mut add = |found: &LedgerRecord| {
             grants.add(found, &self.context.owners.today);
             Ok(())
@@ -331,7 +314,7 @@ impl<'a> Reader<'a> {
         Ok(grants)
     }
 
-    async fn recount(&mut self, grant: LeafIndex, granted_at: UnixMillis) -> anyhow::Result<()> {
+    async fn recount(&mut self, grant: LeafIndex, granted_at: UnixMillis) -> Result<()> {
         // The index has only a report's first citation.
         let corrected = Box::pin(self.fetch_citing(grant)).await?;
 
@@ -374,36 +357,20 @@ impl<'a> Reader<'a> {
     }
 
     /// Single records, in the order of their leaves.
-    pub(crate) async fn get_all(
-        &self,
-        leaves: impl IntoIterator<Item = LeafIndex>,
-    ) -> anyhow::Result<Vec<LedgerRecord>> {
+    pub async fn get_all(&self, leaves: impl IntoIterator<Item = LeafIndex>) -> Result<Vec<LedgerRecord>> {
         let mut records = Vec::new();
         let mut add = |found: &LedgerRecord| {
             records.push(found.clone());
             Ok(())
         };
-        Self::get_each(self.source, leaves.into_iter().collect(), &mut add).await?;
+        get_each(self.source, leaves.into_iter().collect(), &mut add).await?;
         Ok(records)
-    }
-
-    /// Visits single records in the order of their leaves.
-    pub(crate) async fn get_each(
-        source: &dyn Source,
-        leaves: BTreeSet<LeafIndex>,
-        visit: Visit<'_>,
-    ) -> anyhow::Result<()> {
-        let mut records = stream::iter(leaves).map(|leaf| source.get(leaf)).buffered(CONCURRENCY).boxed();
-        while let Some(found) = records.try_next().await? {
-            visit(&found)?;
-        }
-        Ok(())
     }
 }
 
 /// Asks a member about each closing that is withheld.
-async fn read_dismissals(source: &dyn Source, follow_up: &mut FollowUp) -> anyhow::Result<()> {
-    let ask = |closing| async move { anyhow::Ok((closing, source.dismissal(closing).await?)) };
+async fn read_dismissals(source: &dyn Source, follow_up: &mut FollowUp) -> Result<()> {
+    let ask = |closing| async move { Ok::<_, Error>((closing, source.dismissal(closing).await?)) };
     let mut responses = stream::iter(follow_up.withheld_closings()).map(ask).buffered(CONCURRENCY).boxed();
 
     while let Some((closing, told)) = responses.try_next().await? {
@@ -412,31 +379,4 @@ async fn read_dismissals(source: &dyn Source, follow_up: &mut FollowUp) -> anyho
         }
     }
     Ok(())
-}
-
-/// Whether the caller had the right to ask. Other errors are passed on.
-pub(crate) fn is_permitted(scanned: anyhow::Result<Basis>) -> anyhow::Result<bool> {
-    scanned.map(|_| true).or_else(|error| if is_not_permitted(&error) { Ok(false) } else { Err(error) })
-}
-
-/// Visits the matches before the leaf `end`.
-pub(crate) async fn scan_until(
-    source: &dyn Source,
-    question: Question,
-    end: Option<LeafIndex>,
-    visit: Visit<'_>,
-) -> anyhow::Result<Basis> {
-    source
-        .scan(question, &mut |found| {
-            if end.is_none_or(|end| found.leaf < end) { visit(found) } else { Ok(()) }
-        })
-        .await
-}
-
-const fn from_day_of(time: UnixMillis) -> Option<Period> {
-    Some(Period { from_ms: time.0 / DAY_MS * DAY_MS, to_ms: 0 })
-}
-
-pub(crate) fn of_kinds(kinds: &[Kind]) -> Question {
-    Question { kinds: kinds.iter().map(|kind| kind.number().into()).collect(), ..Question::default() }
 }

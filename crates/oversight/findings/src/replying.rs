@@ -8,12 +8,13 @@ use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_reader::{Error, Result};
 
 use crate::ALWAYS;
+use crate::error::{Refusal, RequestError};
 use crate::finding::{Finding, State};
 use crate::follow_up::Decision;
-use crate::read::Reader;
-use crate::refusal::Refusal;
+use crate::read::Evaluator;
 use crate::reports::{Entry, Findings, Selection, arose_in};
 
 /// What a bureau wants to say.
@@ -57,10 +58,10 @@ impl Replying {
     /// If one of them does not concern the bureau, or a call fails.
     pub async fn to_leaves(
         &self,
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         leaves: &BTreeSet<LeafIndex>,
         selection: &Selection,
-    ) -> anyhow::Result<Vec<Draft>> {
+    ) -> Result<Vec<Draft>, RequestError> {
         let (cases, leaves): (Vec<LeafIndex>, Vec<_>) =
             leaves.iter().partition(|it| reader.case(**it).is_ok());
         let (mut drafts, records) = (Vec::new(), reader.get_all(leaves).await?);
@@ -105,9 +106,9 @@ impl Replying {
     /// finding, but only a reply to the accepted report takes the acceptance back.
     async fn accepted_other_half(
         &self,
-        reader: &Reader<'_>,
+        reader: &Evaluator<'_>,
         finding: &Finding,
-    ) -> anyhow::Result<Option<LedgerRecord>> {
+    ) -> Result<Option<LedgerRecord>> {
         let may_contradict = self.answer != Answer::Accept && finding.is_about_use();
         let Some(leaf) = finding.other_leaf.filter(|_| may_contradict) else { return Ok(None) };
 
@@ -122,7 +123,7 @@ impl Replying {
     }
 
     /// Another bureau could correct its record just before it is accepted.
-    fn if_seen(&self, drafts: Vec<Draft>) -> anyhow::Result<Vec<Draft>> {
+    fn if_seen(&self, drafts: Vec<Draft>) -> Result<Vec<Draft>, RequestError> {
         if self.answer == Answer::Accept {
             check_seen(drafts.iter().flat_map(|it| it.corrected.clone()), self.seen)?;
         }
@@ -131,7 +132,7 @@ impl Replying {
 
     fn check_types(
         &self,
-        reader: &Reader<'_>,
+        reader: &Evaluator<'_>,
         leaf: LeafIndex,
         found: &BTreeMap<FindingType, Finding>,
         selection: &Selection,
@@ -163,10 +164,10 @@ impl Replying {
     /// The reply to a case. A retraction of its records gets replies of its own, which the claimant can read.
     async fn to_case(
         &self,
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         leaf: LeafIndex,
         selection: &Selection,
-    ) -> anyhow::Result<Vec<Draft>> {
+    ) -> Result<Vec<Draft>, RequestError> {
         let case = reader.case(leaf)?.clone();
         let Some(kind) = case.ground.as_ref().filter(|it| it.bureau == self.bureau).map(|it| it.kind) else {
             let name = reader.bureaus.label(self.bureau.0);
@@ -220,25 +221,27 @@ impl Replying {
     /// If a call fails.
     pub async fn to_unanswered(
         &self,
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
-    ) -> anyhow::Result<Vec<Draft>> {
+    ) -> Result<Vec<Draft>, RequestError> {
         let own = Selection { bureau: Some(self.bureau), ..Selection::default() };
         let mut period = accepted;
         let (mut groups, others) = loop {
             let (mut groups, mut others) = (Groups::new(), Groups::new());
-            Findings::of_acceptance(reader, period, &own).await?.each(|Entry { finding, .. }| {
-                let is_open_form = finding.kind() == FindingType::Form && finding.state() == State::Open;
-                let is_unanswered = finding.awaits_reply() || is_open_form;
+            Findings::of_acceptance(reader, period, &own).await?.each::<Error>(
+                |Entry { finding, .. }| {
+                    let is_open_form = finding.kind() == FindingType::Form && finding.state() == State::Open;
+                    let is_unanswered = finding.awaits_reply() || is_open_form;
 
-                if is_unanswered && is_selected(&finding, selection) && arose_in(&finding, accepted) {
-                    groups.entry(group_of(&finding)).or_default().insert(LeafIndex(finding.leaf));
-                } else if is_unanswered || passes_reply_on(&finding) {
-                    others.entry(group_of(&finding)).or_default().insert(LeafIndex(finding.leaf));
-                }
-                Ok(())
-            })?;
+                    if is_unanswered && is_selected(&finding, selection) && arose_in(&finding, accepted) {
+                        groups.entry(group_of(&finding)).or_default().insert(LeafIndex(finding.leaf));
+                    } else if is_unanswered || passes_reply_on(&finding) {
+                        others.entry(group_of(&finding)).or_default().insert(LeafIndex(finding.leaf));
+                    }
+                    Ok(())
+                },
+            )?;
             // Only the whole inbox shows what else a reply for all would cover.
             if *period == ALWAYS || !groups.values().any(|it| self.is_flood(it)) {
                 break (groups, others);
@@ -274,7 +277,7 @@ impl Replying {
     }
 
     /// Replies that name each record, and the corrections that they need.
-    async fn drafts(&self, reader: &Reader<'_>, groups: Groups) -> anyhow::Result<Vec<Draft>> {
+    async fn drafts(&self, reader: &Evaluator<'_>, groups: Groups) -> Result<Vec<Draft>, RequestError> {
         let (mut drafts, mut corrected) = (Vec::new(), BTreeMap::new());
 
         // A reply has the readers of its first record, so it names only records with the same ones.
@@ -314,7 +317,7 @@ impl Replying {
     /// acceptance of an earlier version standing.
     fn references(
         &self,
-        reader: &Reader<'_>,
+        reader: &Evaluator<'_>,
         found: &LedgerRecord,
         kind: FindingType,
         through: Option<LeafIndex>,
@@ -344,7 +347,7 @@ impl Replying {
     /// The bureau's acceptances of a record that a reply could retract.
     fn acceptances(
         &self,
-        reader: &Reader<'_>,
+        reader: &Evaluator<'_>,
         found: &LedgerRecord,
         kind: FindingType,
         through: Option<LeafIndex>,
@@ -419,7 +422,7 @@ pub(crate) fn check_seen(
     Err(Refusal::new("corrected", &Vec::from_iter(unseen.keys().chain([last]).copied()), what))
 }
 
-impl Reader<'_> {
+impl Evaluator<'_> {
     /// Another bureau's record with its last correction, if it has one.
     pub(crate) fn corrected_by_other(&self, found: &LedgerRecord) -> Option<(LeafIndex, LeafIndex)> {
         let last = self.context.open_corrections(found).pop()?;

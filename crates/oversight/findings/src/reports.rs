@@ -10,23 +10,24 @@ mod review;
 use std::cell::RefCell;
 
 use muniment_core::BureauNumber;
+use muniment_reader::{Bureaus, Error, Spool};
 use prost::Message;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
 pub use self::cases::Cases;
-pub(crate) use self::effectiveness::Tally;
+pub use self::effectiveness::Tally;
 pub use self::effectiveness::{Effectiveness, TERMINALS};
-pub use self::findings::{Attention, Entry, Findings, Inbox, Selection, Shown};
+pub use self::findings::{
+    Attention, Entry, Findings, Inbox, Lister, Selection, Shown, accepted_to_arise_in, shared_line,
+};
 pub(crate) use self::findings::{arose_in, earliest_claimed};
-pub use self::reconciliation::{Listed, Reconciliation};
+pub use self::reconciliation::{ExchangeLister, Listed, Reconciliation};
 pub use self::review::{Review, ReviewOptions, Terms};
-pub(crate) use self::review::{USES, Uses};
+pub use self::review::{USES, Uses};
 use crate::exchanges::{By, COUNTS, Status, Totals};
 use crate::figures::{Figures, Table};
 pub use crate::grants::each_grant;
-use crate::names::Bureaus;
-use crate::spool::Spool;
 
 /// The counts that a table by consumer leaves out, because they would add up others' claims against a party.
 const BY_ACCUSED: [&str; 5] = ["missing", "late", "third_party", "flagged_exchanges", "flagged_records"];
@@ -70,20 +71,23 @@ fn cannot_tell<'a>(periods: impl IntoIterator<Item = &'a Totals>) -> Option<Stri
 struct Array<'a, K, M>(&'a RefCell<Spool<K, M>>, &'a Bureaus);
 
 /// An element of such an array.
-pub(crate) trait Element {
+pub trait Element {
     fn json<'a>(&'a self, bureaus: &'a Bureaus) -> impl Serialize;
 }
 
 impl<K: Ord + Sync, M: Message + Default + Element> Serialize for Array<'_, K, M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let (mut all, mut failure) = (serializer.serialize_seq(None)?, None);
-        let read = self.0.borrow_mut().each(|message| {
+        let read = self.0.borrow_mut().each::<Option<Error>>(|message| {
             failure = all.serialize_element(&message.json(self.1)).err();
-            anyhow::ensure!(failure.is_none());
-            Ok(())
+            if failure.is_some() { Err(None) } else { Ok(()) }
         });
         // The serializer's own error says whether its output was closed.
-        read.map_err(|error| failure.unwrap_or_else(|| S::Error::custom(error)))?;
+        read.map_err(|error| {
+            failure.unwrap_or_else(|| {
+                S::Error::custom(error.map_or_else(String::new, |error| error.to_string()))
+            })
+        })?;
         all.end()
     }
 }

@@ -7,22 +7,23 @@ use muniment_core::LeafIndex;
 
 /// Whether counts are added or taken back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Sign {
+pub enum Sign {
     Plus,
     Minus,
 }
 
-pub(crate) trait Sum {
+pub trait Sum {
     /// Only what was added may be taken back. A least or greatest value stays.
     fn merge(&mut self, other: Self, sign: Sign);
 
     fn is_zero(&self) -> bool;
 }
 
-/// Implements [`Sum`] and [`Packed`](crate::packed::Packed) for a struct, field by field.
+/// Implements [`Sum`] and [`Packed`](crate::packing::Packed) for a struct, field by field.
+#[macro_export]
 macro_rules! summed {
     ($name:ty { $($field:tt),+ }) => {
-        $crate::packed::packed!($name { $($field),+ });
+        $crate::packed!($name { $($field),+ });
 
         impl $crate::sum::Sum for $name {
             fn merge(&mut self, other: Self, sign: $crate::sum::Sign) {
@@ -35,7 +36,6 @@ macro_rules! summed {
         }
     };
 }
-pub(crate) use summed;
 
 impl Sum for usize {
     fn merge(&mut self, other: Self, sign: Sign) {

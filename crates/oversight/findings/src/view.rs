@@ -6,15 +6,15 @@ use std::sync::Arc;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::{LeafIndex, UnixMillis, Verdict};
+use muniment_reader::corrections::Corrected;
+use muniment_reader::statement::{CONSUMER, PROVIDER};
+use muniment_reader::words::flags;
+use muniment_reader::{Bureaus, Party};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::corrections::Corrected;
 use crate::finding::Finding;
 use crate::follow_up::{Case, Reply};
-use crate::names::{Bureaus, Party};
-use crate::statement::{CONSUMER, PROVIDER};
-use crate::words::flags;
 
 /// Whether a record's submitter may speak for the name of its side. The strongest voice comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -121,14 +121,14 @@ pub struct View {
     /// The record with its corrections, if any was applied.
     pub(crate) corrected: Option<Record>,
     /// The provider and the consumer, if it speaks for a party; and that party's position.
-    pub(crate) parties: Option<([Party; 2], usize)>,
+    pub parties: Option<([Party; 2], usize)>,
     /// When the ledger accepted the record, or the last correction that was applied.
     pub(crate) changed_at: UnixMillis,
 }
 
 impl View {
     /// The view of a record of which only the stub is known.
-    pub(crate) const fn unread(found: &LedgerRecord) -> Self {
+    pub const fn unread(found: &LedgerRecord) -> Self {
         Self {
             leaf: found.leaf,
             submitter: found.stub.submitter.0,

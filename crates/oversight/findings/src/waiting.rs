@@ -5,22 +5,16 @@ use std::ops::Range;
 
 use muniment_core::follow_up::FindingType;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_reader::statement::Statement;
+use muniment_reader::{Bureaus, DAY_MS, RECENT_DAYS, Result, Source};
 
 use crate::cases::AwaitingCase;
 use crate::exchanges::{Exchange, Status, is_due};
 use crate::figures::{Audience, Subject, Whose, is_counted};
 use crate::finding::{Finding, State};
 use crate::follow_up::CaseState;
-use crate::names::Bureaus;
-use crate::read::{Reader, Sink, Source};
+use crate::read::{Evaluator, Sink};
 use crate::reports::earliest_claimed;
-use crate::statement::Statement;
-use crate::store::{Group, Node, Store, Summary, from_store};
-use crate::{ALWAYS, DAY_MS};
-
-/// For how many days from its claimed time a finding is counted by state. Totals for all time would make each
-/// read cover the whole ledger.
-pub const RECENT_DAYS: u64 = 7;
 
 /// The findings and cases that await a reply. Bureaus are given by their names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,19 +56,15 @@ impl Waiting {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn read(source: &dyn Source, bureau: BureauNumber, cursor: UnixMillis) -> anyhow::Result<Self> {
-        if let Some(stored) = from_store(source, |store| Self::stored(store, bureau, source.now())) {
-            return Ok(stored);
-        }
-
-        let mut reader = Reader::open(source, UnixMillis(0)).await?;
+    pub async fn read(source: &dyn Source, bureau: BureauNumber, cursor: UnixMillis) -> Result<Self> {
+        let mut reader = Evaluator::open(source, UnixMillis(0)).await?;
         // The ledger's clock decides what is new, not this machine's.
         let latest = match reader.basis.end.and_then(|end| end.0.checked_sub(1)) {
             Some(last) => source.get(LeafIndex(last)).await?.stub.accepted_at,
             None => UnixMillis(0),
         };
 
-        let mut counter = Counter::new(bureau, &reader.bureaus, reader.now);
+        let mut counter = WaitingCounter::new(bureau, &reader.bureaus, reader.now);
         counter.waiting.cursor = latest;
 
         let earliest = earliest_claimed(&mut reader, cursor.min(latest), [bureau].into()).await?;
@@ -83,31 +73,18 @@ impl Waiting {
 
         Ok(counter.finish(&reader.awaiting_cases()))
     }
-
-    /// Its cursor is 0.
-    fn stored(store: &Store, bureau: BureauNumber, now: UnixMillis) -> anyhow::Result<Self> {
-        let count = |nodes: &[Node]| Summary::of_all(nodes).map_or(0, |all| all.count);
-        let mut counter = Counter::new(bureau, &store.bureaus, now);
-
-        for Group { sample, nodes } in store.findings(&ALWAYS)? {
-            let all = count(&nodes);
-            let [recent, _] = store.split(nodes, |all| all.claimed, &counter.recent)?;
-            counter.count(&sample.finding, all, count(&recent));
-        }
-        Ok(counter.finish(store.cases()))
-    }
 }
 
-struct Counter {
+pub struct WaitingCounter {
     bureau: u32,
     bureaus: Bureaus,
     now: UnixMillis,
-    recent: Range<UnixMillis>,
+    pub recent: Range<UnixMillis>,
     waiting: Waiting,
 }
 
-impl Counter {
-    fn new(bureau: BureauNumber, bureaus: &Bureaus, now: UnixMillis) -> Self {
+impl WaitingCounter {
+    pub fn new(bureau: BureauNumber, bureaus: &Bureaus, now: UnixMillis) -> Self {
         Self {
             bureau: bureau.0,
             bureaus: bureaus.clone(),
@@ -117,7 +94,7 @@ impl Counter {
         }
     }
 
-    fn finish(mut self, cases: &[AwaitingCase]) -> Waiting {
+    pub fn finish(mut self, cases: &[AwaitingCase]) -> Waiting {
         for case in cases.iter().filter(|case| [case.accused, case.supervisor].contains(&self.bureau)) {
             let counts = self.waiting.cases.entry(self.bureaus.name(BureauNumber(case.accused))).or_default();
             counts[usize::from(case.state(self.now) == CaseState::Overdue)] += 1;
@@ -126,7 +103,7 @@ impl Counter {
     }
 
     /// Counts `all` findings like this one, of which some are `recent`.
-    fn count(&mut self, finding: &Finding, all: usize, recent: usize) {
+    pub fn count(&mut self, finding: &Finding, all: usize, recent: usize) {
         if finding.bureau == Some(self.bureau) && finding.awaits_reply() {
             let claimant = self.name(finding.claimant);
             *self.waiting.findings.entry((finding.kind(), claimant)).or_default() += all;
@@ -165,8 +142,8 @@ impl Counter {
     }
 }
 
-impl Sink for Counter {
-    fn exchange(&mut self, exchange: &Exchange) -> anyhow::Result<()> {
+impl Sink for WaitingCounter {
+    fn exchange(&mut self, exchange: &Exchange) -> Result<()> {
         let report = exchange.first();
         let may_go_missing = exchange.status() != Status::Matched && !is_due(report, self.now);
 
@@ -176,7 +153,7 @@ impl Sink for Counter {
         Ok(())
     }
 
-    fn finding(&mut self, finding: &Finding, _: Kind, _: &Statement<'_>) -> anyhow::Result<()> {
+    fn finding(&mut self, finding: &Finding, _: Kind, _: &Statement<'_>) -> Result<()> {
         let is_recent = self.recent.contains(&UnixMillis(finding.occurred_ms));
         self.count(finding, 1, usize::from(is_recent));
         Ok(())

@@ -11,13 +11,12 @@ use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Outcome, Record, Side, Time};
 use muniment_core::{LeafIndex, Reason, spelling};
-use muniment_findings::is_not_permitted;
 use muniment_proto::v1::AuthorisationState;
 
-use crate::Sharing;
 use crate::catalogue::{Entry, item_codes};
 use crate::limits::distinct;
 use crate::names::codes;
+use crate::{Result, Sharing};
 
 /// Which grant an access cites.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -95,7 +94,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a name is unknown or ambiguous, or a party is missing and does not follow from the rest.
-    pub async fn access(&self, typed: &TypedAccess) -> anyhow::Result<Access> {
+    pub async fn access(&self, typed: &TypedAccess) -> Result<Access> {
         let data_set = Box::pin(self.accessed_data_set(typed)).await?;
         let provider = Box::pin(self.provider_of(typed, &data_set)).await?;
         let provides = self.provides(&provider, &data_set);
@@ -136,7 +135,7 @@ impl Sharing<'_> {
         Ok(Access { body, cited, unconfirmed, side, entry: data_set.entry })
     }
 
-    async fn readable_grant(&self, leaf: Option<LeafIndex>) -> anyhow::Result<Option<AuthorisationState>> {
+    async fn readable_grant(&self, leaf: Option<LeafIndex>) -> Result<Option<AuthorisationState>> {
         let Some(leaf) = leaf else { return Ok(None) };
 
         match Box::pin(self.client.authorisation(leaf, self.freshness)).await {
@@ -147,7 +146,7 @@ impl Sharing<'_> {
 }
 
 /// An item that the catalogue lacks stays as typed, since it may have been read all the same.
-fn accessed_items(typed: &[String], entries: &[Entry]) -> anyhow::Result<Vec<String>> {
+fn accessed_items(typed: &[String], entries: &[Entry]) -> Result<Vec<String>> {
     distinct("item", typed, REPEATED_MAX)?;
 
     let found =
@@ -156,9 +155,9 @@ fn accessed_items(typed: &[String], entries: &[Entry]) -> anyhow::Result<Vec<Str
 }
 
 /// Gives `None` for a read that the caller's role does not offer.
-pub(crate) fn if_offered<T>(result: anyhow::Result<T>) -> anyhow::Result<Option<T>> {
+pub(crate) fn if_offered<T>(result: Result<T>) -> Result<Option<T>> {
     match result {
-        Err(error) if is_not_permitted(&error) => Ok(None),
+        Err(error) if error.is_not_permitted() => Ok(None),
         result => result.map(Some),
     }
 }

@@ -17,7 +17,7 @@ use crate::catalogue::Entry;
 use crate::choices::Choices;
 use crate::history::{body, misfiled};
 use crate::pages::Pages;
-use crate::{Event, Sharing};
+use crate::{Error, Event, Result, Sharing};
 
 /// An application as it is now.
 #[derive(Clone, Debug)]
@@ -96,11 +96,11 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// That of `visit`, or if a call fails.
-    pub async fn each_application(
+    pub async fn each_application<E: From<Error>>(
         &self,
         filter: ApplicationFilter,
-        mut visit: impl FnMut(Application) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+        mut visit: impl FnMut(Application) -> Result<(), E>,
+    ) -> Result<(), E> {
         let mut pages = self.application_pages(&filter);
 
         while let Some(page) = pages.next().await? {
@@ -127,9 +127,9 @@ impl Sharing<'_> {
         &self,
         dossiers: Vec<Dossier>,
         filter: &ApplicationFilter,
-    ) -> anyhow::Result<Vec<Application>> {
+    ) -> Result<Vec<Application>> {
         let applications = dossiers.into_iter().map(|dossier| self.application_of(dossier));
-        let mut applications = applications.collect::<anyhow::Result<Vec<_>>>()?;
+        let mut applications = applications.collect::<Result<Vec<_>>>()?;
         self.add_entries(&mut applications).await?;
 
         // A member must not be able to choose whose application gets approved.
@@ -145,7 +145,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If none matches, or several wait.
-    pub async fn application(&self, filter: ApplicationFilter) -> anyhow::Result<Application> {
+    pub async fn application(&self, filter: ApplicationFilter) -> Result<Application> {
         let mut waiting = Choices::new();
         let mut ended = None;
         let sort = |found: Application| {
@@ -156,7 +156,7 @@ impl Sharing<'_> {
             }
             Ok(())
         };
-        Box::pin(self.each_application(filter, sort)).await?;
+        Box::pin(self.each_application::<crate::Error>(filter, sort)).await?;
 
         let describe = |found: &Application| {
             let SharingApplied { applicant, data_sets, purposes, .. } = &found.terms;
@@ -181,7 +181,7 @@ impl Sharing<'_> {
         waiting.or(ended).ok_or_else(unknown)
     }
 
-    fn application_of(&self, dossier: Dossier) -> anyhow::Result<Application> {
+    fn application_of(&self, dossier: Dossier) -> Result<Application> {
         let Some(Body::SharingApplied(terms)) = body(&dossier.first) else { return Err(misfiled(&dossier)) };
         let cited = Some(Leaf { index: dossier.first.leaf.0 });
 
@@ -210,7 +210,7 @@ impl Sharing<'_> {
         })
     }
 
-    async fn add_entries(&self, applications: &mut [Application]) -> anyhow::Result<()> {
+    async fn add_entries(&self, applications: &mut [Application]) -> Result<()> {
         let undecided: Vec<&mut Application> =
             applications.iter_mut().filter(|found| found.state == State::Waiting).collect();
         let codes: BTreeSet<String> =

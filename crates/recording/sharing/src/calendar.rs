@@ -5,18 +5,18 @@ mod days;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use anyhow::bail;
 use chrono::{Datelike as _, NaiveDate};
 use muniment_core::v1::CalendarAdopted;
 use muniment_core::v1::record::Body;
-use muniment_findings::{Ledger, NewerRules, Proof, adopted_calendars};
 use muniment_proto::header::Freshness;
+use muniment_reader::governance::adopted_calendars;
+use muniment_reader::{Ledger, Proof};
 use serde::Serialize;
 
 pub use self::days::Exceptions;
 use self::days::{days_off, is_weekend, off_only_in};
 use crate::RefusalKind::Conflict;
-use crate::{Draft, Sharing};
+use crate::{Draft, Error, Result, Sharing};
 
 /// The calendars in force. In a year without one, Monday to Friday are working days.
 #[derive(Clone, Debug, Default)]
@@ -97,14 +97,14 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn calendar(&self) -> anyhow::Result<Calendar> {
+    pub async fn calendar(&self) -> Result<Calendar> {
         let proof = if self.freshness == Freshness::Linearizable { Proof::Quorum } else { Proof::List };
         let ledger = Ledger { client: self.client, freshness: self.freshness, proof };
         let roster = Box::pin(self.client.roster_with(self.freshness)).await?;
 
         match Box::pin(adopted_calendars(&ledger, &roster)).await {
-            Err(error) if error.is::<NewerRules>() => {
-                bail!("the ledger has newer rules: use a newer muniment")
+            Err(muniment_reader::Error::NewerRules(..)) => {
+                Err(Error::Unreadable("the ledger has newer rules: use a newer muniment".to_owned()))
             }
             years => Ok(Calendar { years: years? }),
         }
@@ -114,7 +114,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a day is invalid, or the same calendar is in force.
-    pub async fn propose_calendar(&self, year: i32, typed: &Exceptions) -> anyhow::Result<Draft> {
+    pub async fn propose_calendar(&self, year: i32, typed: &Exceptions) -> Result<Draft> {
         let days_off = days_off(year, typed)?;
         let calendar = self.calendar().await?;
         let in_force = calendar.adopted(year);

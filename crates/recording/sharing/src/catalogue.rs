@@ -13,7 +13,7 @@ use muniment_state_machine::has_common_catalogue;
 pub use self::drafts::Description;
 pub(crate) use self::lookup::{ensure_shared, item_codes};
 use crate::history::{body, misfiled, records};
-use crate::{Event, Sharing};
+use crate::{Error, Event, Result, Sharing};
 
 /// A catalogue entry as it is now.
 #[derive(Clone, Debug)]
@@ -39,7 +39,7 @@ impl Entry {
         self.dossier.first.stub.confidential || newest.is_some_and(|found| found.stub.confidential)
     }
 
-    fn of(dossier: Dossier) -> anyhow::Result<Self> {
+    fn of(dossier: Dossier) -> Result<Self> {
         let Some(Body::CataloguePublished(first)) = body(&dossier.first) else {
             return Err(misfiled(&dossier));
         };
@@ -77,12 +77,12 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// That of `visit`, or if a call fails.
-    pub async fn each_entry(
+    pub async fn each_entry<E: From<Error>>(
         &self,
         search: Search,
         limit: usize,
-        mut visit: impl FnMut(Entry) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+        mut visit: impl FnMut(Entry) -> Result<(), E>,
+    ) -> Result<(), E> {
         let request = ListDossiersRequest {
             text: search.text,
             provider_bureau: search.provider.map_or(0, |bureau| bureau.0),
@@ -102,7 +102,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn entry_history(&self, entry: &Entry) -> anyhow::Result<Vec<Event>> {
+    pub async fn entry_history(&self, entry: &Entry) -> Result<Vec<Event>> {
         let request =
             ListDossiersRequest { leaf_index: Some(entry.dossier.first.leaf.0), ..Default::default() };
         let whole = self.dossiers(Kind::CataloguePublished, request, 1).await?.pop();
@@ -115,12 +115,12 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn is_catalogue_common(&self) -> anyhow::Result<bool> {
+    pub async fn is_catalogue_common(&self) -> Result<bool> {
         let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
-        Ok(has_common_catalogue(RulesVersion(u8::try_from(rules)?)))
+        Ok(has_common_catalogue(RulesVersion(u8::try_from(rules).unwrap_or(u8::MAX))))
     }
 
-    async fn entries(&self, request: ListDossiersRequest, limit: usize) -> anyhow::Result<Vec<Entry>> {
+    async fn entries(&self, request: ListDossiersRequest, limit: usize) -> Result<Vec<Entry>> {
         let request = ListDossiersRequest { brief: true, ..request };
         self.dossiers(Kind::CataloguePublished, request, limit).await?.into_iter().map(Entry::of).collect()
     }

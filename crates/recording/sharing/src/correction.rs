@@ -5,18 +5,18 @@ mod effect;
 mod span;
 mod value;
 
-use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Corrected, Leaf, Record, Time, Word};
 use muniment_core::{Kind, LeafIndex, Nature, UnixMillis, record, spelling};
-use muniment_findings::{CorrectableField, Corrections, Ledger, Proof};
 use muniment_proto::record_filter::RecordName;
+use muniment_reader::corrections::CorrectableField;
+use muniment_reader::{Corrections, Ledger, Proof};
 
 pub use self::span::span_in_words;
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::names::hint;
-use crate::{Draft, Sharing};
+use crate::{Draft, Error, Result, Sharing};
 
 /// Reads a day or a time in the user's zone. The error says what was expected.
 pub type ReadTime = fn(&str) -> Result<UnixMillis, String>;
@@ -62,14 +62,16 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the record is another bureau's, a field or name is unknown, the value does not fit, or nothing changes.
-    pub async fn correct(&self, request: &Request) -> anyhow::Result<Correction> {
+    pub async fn correct(&self, request: &Request) -> Result<Correction> {
         let named = self.record_at(request.leaf).await?;
         let kind = self.correctable_kind(&named)?;
 
         let ledger = Ledger { client: self.client, freshness: self.freshness, proof: Proof::List };
         let (original, earlier) = Box::pin(Corrections::of_own(&ledger, &named)).await?;
         let leaf = original.leaf;
-        let current = earlier.current(&original).with_context(|| format!("leaf {leaf} is withheld"))?;
+        let current = earlier
+            .current(&original)
+            .ok_or_else(|| Error::Unreadable(format!("leaf {leaf} is withheld")))?;
 
         let field = find_field(&current, kind, &request.field)?;
         let old_values = field.values_in(&current);
@@ -110,15 +112,15 @@ impl Sharing<'_> {
         Ok(Correction { draft, original, field: field.path, old_value, new_value })
     }
 
-    async fn record_at(&self, leaf: LeafIndex) -> anyhow::Result<LedgerRecord> {
+    async fn record_at(&self, leaf: LeafIndex) -> Result<LedgerRecord> {
         Ok(Box::pin(self.client.get(RecordName::Leaf(leaf), self.freshness)).await?)
     }
 
     /// A record's kind, if the caller can correct it.
-    fn correctable_kind(&self, found: &LedgerRecord) -> anyhow::Result<Kind> {
+    fn correctable_kind(&self, found: &LedgerRecord) -> Result<Kind> {
         let leaf = found.leaf;
-        let kind =
-            Kind::from_number(found.stub.kind).context("the record's kind is unknown: upgrade muniment")?;
+        let kind = Kind::from_number(found.stub.kind)
+            .ok_or_else(|| Error::Unreadable("the record's kind is unknown: upgrade muniment".to_owned()))?;
 
         if matches!(kind.row().nature, Nature::Governance | Nature::Ledger) {
             return Err(Invalid.because(format!(
@@ -136,7 +138,7 @@ impl Sharing<'_> {
 }
 
 /// Finds a field by its path. That may have hyphens, start with the kind, and lack the unit `_ms`.
-fn find_field(record: &Record, kind: Kind, typed: &str) -> anyhow::Result<CorrectableField> {
+fn find_field(record: &Record, kind: Kind, typed: &str) -> Result<CorrectableField> {
     let kind_name = kind.row().name;
     let folded = spelling::text(typed).to_lowercase().replace('-', "_");
     let wanted = folded.trim_start_matches(&format!("{kind_name}.")).trim_end_matches("_ms");
@@ -154,7 +156,7 @@ fn find_field(record: &Record, kind: Kind, typed: &str) -> anyhow::Result<Correc
 }
 
 /// The record as readers will see it. It must be one that could have been submitted.
-fn corrected(current: &Record, field: &CorrectableField, value: &str) -> anyhow::Result<Record> {
+fn corrected(current: &Record, field: &CorrectableField, value: &str) -> Result<Record> {
     let corrected = field.corrected(current, value).ok_or_else(|| value::misfit(field, value))?;
 
     // An earlier correction may have left a fault in another field.

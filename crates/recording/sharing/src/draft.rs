@@ -7,7 +7,7 @@ use muniment_core::v1::{Actor, Record, Role, Time, Visibility};
 use muniment_state_machine::rules::for_sole_report;
 
 use crate::RefusalKind::Invalid;
-use crate::{Sharing, Warnings};
+use crate::{Result, Sharing, Warnings};
 
 /// A record that has not been submitted. [`Self::prepare`] completes and checks it.
 #[derive(Clone, Debug)]
@@ -28,7 +28,7 @@ impl Draft {
     ///
     /// # Errors
     /// If the record is invalid.
-    pub fn prepare(&self, client: &Client) -> anyhow::Result<Prepared> {
+    pub fn prepare(&self, client: &Client) -> Result<Prepared> {
         let mut prepared = client.prepare(self.record.clone())?;
         if self.if_repeated.is_some() {
             prepared.request_id = for_sole_report(prepared.request_id);
@@ -102,7 +102,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If that bureau is unknown, or is no supervisor.
-    pub fn make_confidential(&self, draft: &mut Draft, supervisor: &str) -> anyhow::Result<()> {
+    pub fn make_confidential(&self, draft: &mut Draft, supervisor: &str) -> Result<()> {
         let number = self.find_bureau(supervisor)?;
         if !self.is_supervisor(number) {
             return Err(Invalid.because(format!("{supervisor} is no supervisor: see `muniment bureau list`")));

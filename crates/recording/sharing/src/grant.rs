@@ -8,8 +8,8 @@ use muniment_core::terms::cited;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
-use muniment_findings::state_at;
 use muniment_proto::v1::ListDossiersRequest;
+use muniment_reader::GrantState;
 use muniment_state_machine::rules;
 use muniment_state_machine::state::entities::Authorisation;
 
@@ -19,7 +19,7 @@ use crate::RefusalKind::{Invalid, Unknown};
 use crate::catalogue::ensure_shared;
 use crate::choices::Choices;
 use crate::history::{body, misfiled, records};
-use crate::{Event, Sharing};
+use crate::{Error, Event, Result, Sharing};
 
 /// A grant as it is now.
 #[derive(Clone, Debug)]
@@ -45,8 +45,8 @@ impl Grant {
 
     /// `not yet`, `in force`, `suspended`, `expired` or `revoked`.
     #[must_use]
-    pub fn state(&self) -> &'static str {
-        state_at(&self.authorisation, self.now)
+    pub fn state(&self) -> GrantState {
+        GrantState::at(&self.authorisation, self.now)
     }
 
     /// The terms that apply now.
@@ -107,14 +107,14 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn grants(&self, filter: GrantFilter) -> anyhow::Result<Vec<Grant>> {
+    pub async fn grants(&self, filter: GrantFilter) -> Result<Vec<Grant>> {
         let mut grants = Vec::new();
         let add = |grant| {
             grants.push(grant);
             Ok(())
         };
 
-        self.each_grant(filter, add).await?;
+        self.each_grant::<crate::Error>(filter, add).await?;
         Ok(grants)
     }
 
@@ -122,11 +122,11 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// That of `visit`, or if a call fails.
-    pub async fn each_grant(
+    pub async fn each_grant<E: From<Error>>(
         &self,
         filter: GrantFilter,
-        mut visit: impl FnMut(Grant) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+        mut visit: impl FnMut(Grant) -> Result<(), E>,
+    ) -> Result<(), E> {
         let request = ListDossiersRequest {
             leaf_index: filter.leaf.map(|leaf| leaf.0),
             provider_bureau: filter.grantor_bureau.map_or(0, |bureau| bureau.0),
@@ -162,7 +162,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If none matches, or several have not ended.
-    pub async fn find_grant(&self, filter: GrantFilter) -> anyhow::Result<Grant> {
+    pub async fn find_grant(&self, filter: GrantFilter) -> Result<Grant> {
         let mut live = Choices::new();
         let mut ended = None;
         let sort = |grant: Grant| {
@@ -173,7 +173,7 @@ impl Sharing<'_> {
             }
             Ok(())
         };
-        Box::pin(self.each_grant(filter, sort)).await?;
+        Box::pin(self.each_grant::<crate::Error>(filter, sort)).await?;
 
         let describe = |grant: &Grant| {
             let AuthorisationGranted { grantee, data_sets, purposes, .. } = grant.terms();
@@ -203,14 +203,14 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn unshared_data_sets(&self, grant: &Grant) -> anyhow::Result<Vec<String>> {
+    pub async fn unshared_data_sets(&self, grant: &Grant) -> Result<Vec<String>> {
         let entries = self.entries_of(&grant.terms().data_sets).await?;
         let unshared = entries.into_iter().filter(|entry| ensure_shared(entry).is_err());
         Ok(unshared.map(|entry| entry.current.data_set).collect())
     }
 
     /// Applies the rules' own code to a grant's records.
-    fn grant_of(&self, dossier: Dossier) -> anyhow::Result<Grant> {
+    fn grant_of(&self, dossier: Dossier) -> Result<Grant> {
         let first = &dossier.first;
         let replayed =
             first.record.as_ref().and_then(|record| rules::Grant::new(first.leaf, &first.stub, record, None));

@@ -5,7 +5,7 @@ use muniment_core::BureauNumber;
 use muniment_core::v1::record::Body;
 use serde::Serialize;
 
-use crate::Sharing;
+use crate::{Error, Sharing};
 
 /// One record in a history.
 #[derive(Clone, Debug, Serialize)]
@@ -76,6 +76,7 @@ pub(crate) fn body(found: &LedgerRecord) -> Option<&Body> {
 }
 
 /// The error for a dossier whose records do not belong together.
-pub(crate) fn misfiled(dossier: &Dossier) -> anyhow::Error {
-    anyhow::anyhow!("the member gave the wrong records for leaf {}: ask another member", dossier.first.leaf)
+pub(crate) fn misfiled(dossier: &Dossier) -> Error {
+    let leaf = dossier.first.leaf;
+    Error::Unreadable(format!("the member gave the wrong records for leaf {leaf}: ask another member"))
 }

@@ -17,6 +17,7 @@ pub mod catalogue;
 mod choices;
 pub mod correction;
 mod draft;
+mod error;
 pub mod grant;
 mod history;
 pub mod licence;
@@ -25,15 +26,16 @@ mod names;
 pub mod objection;
 mod pages;
 pub mod recall;
-mod refusal;
+
 mod shares;
 mod sharing;
 pub mod waiting;
 mod warning;
 
 pub use draft::Draft;
+pub use error::{Error, Refusal, RefusalKind, Result};
 pub use history::Event;
-pub use refusal::{Refusal, RefusalKind};
+
 pub use shares::Shares;
 pub use sharing::Sharing;
 pub use warning::{Warning, Warnings};

@@ -9,7 +9,7 @@ mod renewal;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::{RulesVersion, UnixMillis, v1};
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 use muniment_state_machine::rules::{ReplayedLicence, ReplayedTerm};
 use muniment_state_machine::state::period::Period;
 
@@ -18,7 +18,7 @@ pub use self::lookup::LicenceState;
 pub use self::number::Number;
 pub use self::renewal::Renewal;
 use crate::RefusalKind::{Conflict, Invalid};
-use crate::{Draft, Sharing};
+use crate::{Draft, Error, Result, Sharing};
 
 /// A licence after its issuer's decisions.
 #[derive(Clone, Debug)]
@@ -51,11 +51,11 @@ impl Licence {
         term.suspensions.iter().filter(|period| period.until > self.now && !is_cancelled(period))
     }
 
-    fn conflict(&self, problem: &str) -> anyhow::Error {
+    fn conflict(&self, problem: &str) -> Error {
         Conflict.because(format!("{} {problem}", self.number))
     }
 
-    fn ensure_unrevoked(&self) -> anyhow::Result<()> {
+    fn ensure_unrevoked(&self) -> Result<()> {
         let Some(from) = self.newest().revoked_from.filter(|from| *from <= self.now) else { return Ok(()) };
 
         Err(self.conflict(&format!(
@@ -71,8 +71,8 @@ impl Sharing<'_> {
     }
 
     /// A revocation is drafted under any rules, so that a licence can always be ended.
-    async fn require_licence_rules(&self) -> anyhow::Result<()> {
-        muniment_findings::require_rules(self.client, RulesVersion::LICENCE_TERMS).await
+    async fn require_licence_rules(&self) -> Result<()> {
+        Ok(muniment_reader::require_rules(self.client, RulesVersion::LICENCE_TERMS).await?)
     }
 }
 
@@ -83,7 +83,7 @@ pub fn stated(period: &Period) -> v1::Period {
     v1::Period { from_ms: period.from.0, to_ms: if is_open { 0 } else { period.until.0 } }
 }
 
-fn typed_period(from: UnixMillis, until: Option<UnixMillis>) -> anyhow::Result<Period> {
+fn typed_period(from: UnixMillis, until: Option<UnixMillis>) -> Result<Period> {
     let until = until.unwrap_or(Period::ALWAYS.until);
     if until <= from {
         return Err(Invalid.because(format!("--until must be after the start, which is {}", time(from))));

@@ -6,6 +6,7 @@ use muniment_core::limits::IDENTIFIER_BYTES_MAX;
 use muniment_core::spelling;
 
 use crate::RefusalKind::{Conflict, Invalid};
+use crate::Result;
 
 /// The most data sets of an application or a grant.
 pub(crate) const DATA_SETS_MAX: usize = 8;
@@ -15,7 +16,7 @@ pub(crate) const ENTRY_ITEMS_MAX: usize = 256;
 const ENTRY_VERSIONS_MAX: u32 = 10_000;
 
 /// Fails if a typed name is longer than any code or title. The refusal does not repeat it.
-pub(crate) fn ensure_short(noun: &str, typed: &str) -> anyhow::Result<()> {
+pub(crate) fn ensure_short(noun: &str, typed: &str) -> Result<()> {
     let bytes = spelling::text(typed).len();
     if bytes <= IDENTIFIER_BYTES_MAX {
         return Ok(());
@@ -30,7 +31,7 @@ pub(crate) fn ensure_short(noun: &str, typed: &str) -> anyhow::Result<()> {
 }
 
 /// The distinct names of a typed list, in their order. Fails if there are over `most`, or one is too long.
-pub(crate) fn distinct<'a>(noun: &str, typed: &'a [String], most: usize) -> anyhow::Result<Vec<&'a String>> {
+pub(crate) fn distinct<'a>(noun: &str, typed: &'a [String], most: usize) -> Result<Vec<&'a String>> {
     let mut seen = BTreeSet::new();
     let names = Vec::from_iter(typed.iter().filter(|name| seen.insert(*name)));
     if names.len() > most {
@@ -45,7 +46,7 @@ pub(crate) fn distinct<'a>(noun: &str, typed: &'a [String], most: usize) -> anyh
 }
 
 /// The number of a catalogue entry's next version.
-pub(crate) fn next_version(data_set: &str, version: u32) -> anyhow::Result<u32> {
+pub(crate) fn next_version(data_set: &str, version: u32) -> Result<u32> {
     if version < ENTRY_VERSIONS_MAX {
         return Ok(version + 1);
     }

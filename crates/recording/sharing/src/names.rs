@@ -8,8 +8,8 @@ use muniment_core::v1::Word;
 use muniment_core::{BureauNumber, spelling};
 
 use crate::RefusalKind::{Invalid, Unknown};
-use crate::Sharing;
 use crate::limits::ensure_short;
+use crate::{Error, Result, Sharing};
 
 /// The least similarity of a suggested name, from 0 to 1.
 const SIMILARITY_MIN: f64 = 0.5;
@@ -19,7 +19,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If there is none. The error has the nearest match.
-    pub fn find_bureau(&self, typed: &str) -> anyhow::Result<BureauNumber> {
+    pub fn find_bureau(&self, typed: &str) -> Result<BureauNumber> {
         ensure_short("bureau", typed)?;
         self.named_bureau(typed).ok_or_else(|| {
             let hint = hint(typed, self.bureau_words(), "see `muniment bureau list`");
@@ -31,7 +31,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If there is none, or several. The error has the nearest match.
-    pub fn party(&self, typed: &str) -> anyhow::Result<String> {
+    pub fn party(&self, typed: &str) -> Result<String> {
         ensure_short("party", typed)?;
         if typed.contains(':') {
             return self.qualified_party(typed, self.accepts_unlisted);
@@ -56,7 +56,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// As [`Self::party`].
-    pub fn sought_party(&self, typed: &str) -> anyhow::Result<String> {
+    pub fn sought_party(&self, typed: &str) -> Result<String> {
         ensure_short("party", typed)?;
         if typed.contains(':') { self.qualified_party(typed, true) } else { self.party(typed) }
     }
@@ -65,7 +65,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// As [`Self::party`], or if another bureau owns the name.
-    pub fn own_party(&self, typed: Option<&str>) -> anyhow::Result<String> {
+    pub fn own_party(&self, typed: Option<&str>) -> Result<String> {
         let Some(typed) = typed else { return self.name_of(self.bureau()?) };
 
         let name = self.party(typed)?;
@@ -91,7 +91,7 @@ impl Sharing<'_> {
         self.parties.names_of(one).contains(other)
     }
 
-    fn qualified_party(&self, typed: &str, accepts_unlisted: bool) -> anyhow::Result<String> {
+    fn qualified_party(&self, typed: &str, accepts_unlisted: bool) -> Result<String> {
         let spellings = spellings(typed)?;
         if let Some(owned) = spellings.iter().find(|name| self.parties.owner(name).is_some()) {
             return Ok(owned.clone());
@@ -101,7 +101,7 @@ impl Sharing<'_> {
         unlisted.ok_or_else(|| self.unknown_party(typed))
     }
 
-    fn unknown_party(&self, typed: &str) -> anyhow::Error {
+    fn unknown_party(&self, typed: &str) -> Error {
         let known = self.bureau_words().chain(self.listed_words());
         let hint = hint(typed, known, "see `muniment party list`.");
 
@@ -123,7 +123,7 @@ impl Sharing<'_> {
         bureau.map(|bureau| BureauNumber(bureau.bureau))
     }
 
-    fn name_of(&self, bureau: BureauNumber) -> anyhow::Result<String> {
+    fn name_of(&self, bureau: BureauNumber) -> Result<String> {
         let names = self.parties.of(bureau).map_or(&[][..], |bureau| &bureau.own_names);
         let name = names.iter().find(|name| is_bureau_code(name)).or(names.first());
         name.cloned().ok_or_else(|| Unknown.because(format!("the ledger has no bureau {bureau}")))
@@ -146,7 +146,7 @@ impl Sharing<'_> {
 }
 
 /// The spellings that a typed `SCHEME:VALUE` may have in records, the likeliest first.
-pub(crate) fn spellings(typed: &str) -> anyhow::Result<Vec<String>> {
+pub(crate) fn spellings(typed: &str) -> Result<Vec<String>> {
     spelling::spellings(typed)
         .map_err(|error| Invalid.coded("invalid_name", format!("{typed:?} is no valid name: {error}")))
 }

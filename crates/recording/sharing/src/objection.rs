@@ -6,15 +6,15 @@ use muniment_client::{Dossier, LedgerRecord};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Leaf, ObjectionAnswered, ObjectionRaised, Result as Outcome};
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
-use muniment_findings::words::time;
 use muniment_io::shell::quote;
 use muniment_proto::v1::ListDossiersRequest;
+use muniment_reader::words::time;
 
 use crate::RefusalKind::{Conflict, Invalid, Unknown};
 use crate::application::{Application, ApplicationFilter};
 use crate::grant::GrantFilter;
 use crate::history::{body, misfiled, records};
-use crate::{Draft, Sharing};
+use crate::{Draft, Result, Sharing};
 
 /// An objection.
 #[derive(Clone, Debug)]
@@ -26,7 +26,7 @@ pub struct Objection {
 }
 
 impl Objection {
-    pub(crate) fn of(dossier: Dossier) -> anyhow::Result<Self> {
+    pub(crate) fn of(dossier: Dossier) -> Result<Self> {
         match body(&dossier.first) {
             Some(Body::ObjectionRaised(raised)) => Ok(Self { raised: raised.clone(), dossier }),
             _ => Err(misfiled(&dossier)),
@@ -54,7 +54,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the caller may read none.
-    pub async fn objection(&self, leaf: LeafIndex) -> anyhow::Result<Objection> {
+    pub async fn objection(&self, leaf: LeafIndex) -> Result<Objection> {
         let request = ListDossiersRequest { leaf_index: Some(leaf.0), ..Default::default() };
         let unknown =
             || Unknown.because(format!("your bureau has no objection {leaf}: see `muniment waiting`"));
@@ -72,7 +72,7 @@ impl Sharing<'_> {
         bureau: Option<&str>,
         ground: String,
         due: Option<UnixMillis>,
-    ) -> anyhow::Result<Draft> {
+    ) -> Result<Draft> {
         let bureau = bureau.map(|typed| self.find_bureau(typed)).transpose()?;
         let (data_set, entry) = self.data_set(data_set, bureau).await?;
 
@@ -117,7 +117,7 @@ impl Sharing<'_> {
         &self,
         data_set: &str,
         bureau: Option<BureauNumber>,
-    ) -> anyhow::Result<Addressee> {
+    ) -> Result<Addressee> {
         let mut known = self.known_providers(data_set).await?;
         let names = Vec::from_iter(known.keys().map(|known| quote(self.bureaus.name(*known))));
 
@@ -135,7 +135,7 @@ impl Sharing<'_> {
     }
 
     /// For each providing bureau, its newest grant to the caller, or else the caller's newest application.
-    async fn known_providers(&self, data_set: &str) -> anyhow::Result<BTreeMap<BureauNumber, Addressee>> {
+    async fn known_providers(&self, data_set: &str) -> Result<BTreeMap<BureauNumber, Addressee>> {
         let own = Some(self.bureau()?);
         let data_set = Some(data_set.to_owned());
         let mut known = BTreeMap::new();
@@ -148,7 +148,7 @@ impl Sharing<'_> {
             known.insert(bureau, Addressee { provider, source: Some(application.dossier.first) });
             Ok(())
         };
-        Box::pin(self.each_application(made, add_application)).await?;
+        Box::pin(self.each_application::<crate::Error>(made, add_application)).await?;
 
         let held = GrantFilter { holder_bureau: own, data_set, ..Default::default() };
         for grant in self.grants(held).await? {
@@ -164,12 +164,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If it is not the caller's to answer, or is answered.
-    pub fn answer_objection(
-        &self,
-        objection: &Objection,
-        outcome: Outcome,
-        answer: String,
-    ) -> anyhow::Result<Draft> {
+    pub fn answer_objection(&self, objection: &Objection, outcome: Outcome, answer: String) -> Result<Draft> {
         let Dossier { first, provider_bureau, is_closed, .. } = &objection.dossier;
 
         self.ensure_is(*provider_bureau, "answer this objection")?;
@@ -185,7 +180,7 @@ impl Sharing<'_> {
         Ok(self.draft(Body::ObjectionAnswered(answered)).following(self, [first]))
     }
 
-    pub(crate) async fn objections(&self, request: ListDossiersRequest) -> anyhow::Result<Vec<Objection>> {
+    pub(crate) async fn objections(&self, request: ListDossiersRequest) -> Result<Vec<Objection>> {
         self.dossiers(Kind::ObjectionRaised, request, usize::MAX)
             .await?
             .into_iter()
@@ -193,7 +188,7 @@ impl Sharing<'_> {
             .collect()
     }
 
-    pub(crate) fn ensure_due_later(&self, due: UnixMillis) -> anyhow::Result<()> {
+    pub(crate) fn ensure_due_later(&self, due: UnixMillis) -> Result<()> {
         if due <= self.now {
             return Err(Invalid.because(format!("the due time {} has passed: give a later one", time(due))));
         }

@@ -4,7 +4,7 @@ use muniment_client::Dossier;
 use muniment_core::Kind;
 use muniment_proto::v1::ListDossiersRequest;
 
-use crate::Sharing;
+use crate::{Result, Sharing};
 
 /// The pages of a list that have yet to be read.
 pub(crate) struct Pages<'a> {
@@ -29,7 +29,7 @@ impl Sharing<'_> {
         kind: Kind,
         request: ListDossiersRequest,
         limit: usize,
-    ) -> anyhow::Result<Vec<Dossier>> {
+    ) -> Result<Vec<Dossier>> {
         let mut pages = self.pages(kind, request, limit);
 
         let mut dossiers = Vec::new();
@@ -42,7 +42,7 @@ impl Sharing<'_> {
 
 impl Pages<'_> {
     /// `None` after the last page.
-    pub(crate) async fn next(&mut self) -> anyhow::Result<Option<Vec<Dossier>>> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Vec<Dossier>>> {
         if self.left == 0 {
             return Ok(None);
         }

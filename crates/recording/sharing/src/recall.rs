@@ -9,7 +9,7 @@ use muniment_proto::v1::ListDossiersRequest;
 use crate::RefusalKind::{Conflict, Unknown};
 use crate::grant::{Grant, GrantFilter};
 use crate::history::{body, misfiled, records};
-use crate::{Draft, Sharing};
+use crate::{Draft, Result, Sharing};
 
 pub(crate) struct Recall {
     pub(crate) grant: LeafIndex,
@@ -24,7 +24,7 @@ pub fn certificate_digest(salt: &[u8; 32], certificate: &[u8]) -> Hash {
 }
 
 impl Recall {
-    pub(crate) fn of(dossier: Dossier) -> anyhow::Result<Self> {
+    pub(crate) fn of(dossier: Dossier) -> Result<Self> {
         match body(&dossier.first) {
             Some(Body::DataRecalled(issued @ DataRecalled { authorisation: Some(grant), .. })) => {
                 Ok(Self { grant: LeafIndex(grant.index), issued: issued.clone(), dossier })
@@ -39,12 +39,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the grant is not the caller's, the time has passed, or a recall of it waits already.
-    pub async fn issue_recall(
-        &self,
-        grant: &Grant,
-        due: UnixMillis,
-        reason: String,
-    ) -> anyhow::Result<Draft> {
+    pub async fn issue_recall(&self, grant: &Grant, due: UnixMillis, reason: String) -> Result<Draft> {
         let number = grant.leaf();
         self.ensure_is(grant.dossier.provider_bureau, "recall this data")?;
         self.ensure_due_later(due)?;
@@ -80,7 +75,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the recall is unknown, is not the caller's to confirm, or is confirmed.
-    pub async fn confirm_recall(&self, leaf: LeafIndex, digest: Hash) -> anyhow::Result<(Draft, Grant)> {
+    pub async fn confirm_recall(&self, leaf: LeafIndex, digest: Hash) -> Result<(Draft, Grant)> {
         let request = ListDossiersRequest { leaf_index: Some(leaf.0), ..Default::default() };
         let unknown = || Unknown.because(format!("your bureau has no recall {leaf}: see `muniment waiting`"));
         let recall = self.recalls(request).await?.pop().ok_or_else(unknown)?;
@@ -112,12 +107,12 @@ impl Sharing<'_> {
         ))
     }
 
-    pub(crate) async fn recalls(&self, request: ListDossiersRequest) -> anyhow::Result<Vec<Recall>> {
+    pub(crate) async fn recalls(&self, request: ListDossiersRequest) -> Result<Vec<Recall>> {
         self.dossiers(Kind::DataRecalled, request, usize::MAX).await?.into_iter().map(Recall::of).collect()
     }
 
     /// A recall's grant, if the caller may read it.
-    pub(crate) async fn recalled_grant(&self, recall: &Recall) -> anyhow::Result<Option<Grant>> {
+    pub(crate) async fn recalled_grant(&self, recall: &Recall) -> Result<Option<Grant>> {
         Ok(self.grants(GrantFilter { leaf: Some(recall.grant), ..GrantFilter::default() }).await?.pop())
     }
 }

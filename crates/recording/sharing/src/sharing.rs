@@ -4,10 +4,11 @@ use std::sync::OnceLock;
 
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::{Bureaus, Parties};
 use muniment_proto::header::Freshness;
+use muniment_reader::{Bureaus, Parties};
 
 use crate::RefusalKind::{Invalid, NotPermitted};
+use crate::Result;
 
 /// A connection with the ledger's names. Open one for each command or request.
 #[derive(Debug)]
@@ -32,7 +33,7 @@ impl<'a> Sharing<'a> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn open(client: &'a Client, freshness: Freshness) -> anyhow::Result<Self> {
+    pub async fn open(client: &'a Client, freshness: Freshness) -> Result<Self> {
         Ok(Self {
             client,
             freshness,
@@ -48,7 +49,7 @@ impl<'a> Sharing<'a> {
     ///
     /// # Errors
     /// If the connection does not state it.
-    pub fn bureau(&self) -> anyhow::Result<BureauNumber> {
+    pub fn bureau(&self) -> Result<BureauNumber> {
         let remedy = "the context has no bureau: run `muniment context set NAME --bureau NUMBER`";
         self.client.bureau().ok_or_else(|| Invalid.because(remedy))
     }
@@ -65,7 +66,7 @@ impl<'a> Sharing<'a> {
     }
 
     /// Fails unless the caller is the bureau that may do something.
-    pub(crate) fn ensure_is(&self, entitled: Option<BureauNumber>, action: &str) -> anyhow::Result<()> {
+    pub(crate) fn ensure_is(&self, entitled: Option<BureauNumber>, action: &str) -> Result<()> {
         if entitled == Some(self.bureau()?) {
             return Ok(());
         }

@@ -11,8 +11,8 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 
 pub use self::changes::GrantChange;
 pub use self::due::Due;
-use crate::Sharing;
 use crate::calendar::YearBasis;
+use crate::{Result, Sharing};
 
 /// How many working days a bureau has for a reply.
 #[derive(Clone, Copy, Debug)]
@@ -36,13 +36,13 @@ pub trait Agenda: Send {
     ///
     /// # Errors
     /// Any error ends the read.
-    fn add_task(&mut self, task: Task) -> anyhow::Result<()>;
+    fn add_task(&mut self, task: Task) -> Result<()>;
 
     /// Takes a recent or scheduled change to one of its grants.
     ///
     /// # Errors
     /// Any error ends the read.
-    fn add_change(&mut self, change: GrantChange) -> anyhow::Result<()>;
+    fn add_change(&mut self, change: GrantChange) -> Result<()>;
 }
 
 /// A task's place in a list: the earliest due comes first, and those without a deadline last.
@@ -140,7 +140,7 @@ impl Sharing<'_> {
         &self,
         deadlines: Deadlines,
         agenda: &mut dyn Agenda,
-    ) -> anyhow::Result<BTreeSet<YearBasis>> {
+    ) -> Result<BTreeSet<YearBasis>> {
         self.grant_changes(agenda).await?;
 
         let calendar = self.calendar().await?;

@@ -8,14 +8,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::executor::block_on;
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::reports::{
-    Cases, Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
-};
-use muniment_findings::{DayList, Need, Source, Store, Waiting, WithStore};
+use muniment_findings::Waiting;
+use muniment_findings::reports::{Cases, Listed, ReviewOptions, Selection, Shown};
+use muniment_findings_cache::{DayList, Need, Store, WithStore};
+use muniment_reader::Source;
 use serde_json::{Value, json};
 
 use crate::history::THEN;
-use crate::model::Model;
+use crate::model::{Caller, Model};
 use crate::samples::{BOZHOU, DAY};
 
 /// The bureau that keeps the store. Some records are withheld from it.
@@ -25,7 +25,7 @@ const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX);
 const HOURS: Range<UnixMillis> = UnixMillis(THEN)..UnixMillis(THEN + DAY / 2);
 
 /// Each gives a result without its basis, which says where it comes from. It also formats that for people.
-const READS: [fn(&dyn Source) -> anyhow::Result<Value>; 7] =
+const READS: [fn(&WithStore<Caller<'_>>) -> anyhow::Result<Value>; 7] =
     [findings, reconciliation, effectiveness, inbox, cases, review, waiting];
 
 /// A ledger, and the results of reading it directly.
@@ -45,7 +45,9 @@ pub(crate) struct Reading {
 
 impl Results {
     pub(crate) fn of(model: Model) -> Self {
-        let direct = READS.map(|read| read(&model.caller(READER)).expect("the ledger is readable")).into();
+        let direct = READS
+            .map(|read| read(&WithStore::direct(model.caller(READER))).expect("the ledger is readable"))
+            .into();
         Self { model, direct }
     }
 
@@ -69,66 +71,66 @@ impl Results {
             is_right &= result == *direct;
         }
 
-        let is_stored = source.store().is_some_and(|store| exported_rows(store).is_ok());
+        let is_stored = source.store.as_ref().is_some_and(|store| exported_rows(store).is_ok());
         Reading { is_stored, is_right }
     }
 }
 
-fn findings(source: &dyn Source) -> anyhow::Result<Value> {
-    let findings = block_on(Findings::of_period(source, &HOURS, &Selection::default(), 1))?;
+fn findings(source: &WithStore<Caller<'_>>) -> anyhow::Result<Value> {
+    let findings = block_on(source.findings(&HOURS, &Selection::default(), 1))?;
 
     black_box(findings.summary());
     Ok(without_basis(serde_json::to_value(findings)?))
 }
 
-fn reconciliation(source: &dyn Source) -> anyhow::Result<Value> {
+fn reconciliation(source: &WithStore<Caller<'_>>) -> anyhow::Result<Value> {
     let listed = Listed { matched: false, involving: None, count: usize::MAX };
-    let report = block_on(Reconciliation::read(source, &ALWAYS, listed))?;
+    let report = block_on(source.reconciliation(&ALWAYS, listed))?;
 
     black_box((report.summary(), report.sections(), report.states(), report.traffic()));
     report.each(|line| {
         black_box((line.table_cells(), line.csv_cells()));
-        Ok(())
+        anyhow::Ok(())
     })?;
     Ok(without_basis(serde_json::to_value(report)?))
 }
 
-fn effectiveness(source: &dyn Source) -> anyhow::Result<Value> {
-    let report = block_on(Effectiveness::read(source, [HOURS, ALWAYS], 1))?;
+fn effectiveness(source: &WithStore<Caller<'_>>) -> anyhow::Result<Value> {
+    let report = block_on(source.effectiveness([HOURS, ALWAYS], 1))?;
 
     black_box((report.summary(), report.sections(), report.table(false)));
     Ok(without_basis(report.to_json()))
 }
 
-fn inbox(source: &dyn Source) -> anyhow::Result<Value> {
+fn inbox(source: &WithStore<Caller<'_>>) -> anyhow::Result<Value> {
     let selection = Selection { inbox_of: Some(BureauNumber(READER)), ..Selection::default() };
-    let inbox = block_on(Inbox::read(source, &ALWAYS, |_| Ok(selection.clone()), Shown::Lines))?;
+    let inbox = block_on(source.inbox(&ALWAYS, |_| Ok(selection.clone()), Shown::Lines))?;
 
     let mut lines = Vec::new();
     inbox.findings.each_line(|line| {
         lines.push(line);
-        Ok(())
+        anyhow::Ok(())
     })?;
     Ok(json!({"lines": lines, "cases": format!("{:?}", inbox.cases)}))
 }
 
-fn cases(source: &dyn Source) -> anyhow::Result<Value> {
-    let Cases { list, has_withheld, bureaus, .. } = block_on(Cases::read(source))?;
+fn cases(source: &WithStore<Caller<'_>>) -> anyhow::Result<Value> {
+    let Cases { list, has_withheld, bureaus, .. } = block_on(source.cases())?;
 
     let list: Value = list.iter().map(|case| case.to_json(&bureaus)).collect();
     Ok(json!({"list": list, "has_withheld": has_withheld}))
 }
 
-fn review(source: &dyn Source) -> anyhow::Result<Value> {
-    let options = ReviewOptions { at_ms: source.now().0, unused_days: 7, expiring_days: 30 };
-    let review = block_on(Review::read(source, options))?;
+fn review(source: &WithStore<Caller<'_>>) -> anyhow::Result<Value> {
+    let options = ReviewOptions { at_ms: source.ledger.now().0, unused_days: 7, expiring_days: 30 };
+    let review = block_on(source.review(options))?;
 
     black_box(review.table());
     Ok(without_basis(serde_json::to_value(review)?))
 }
 
-fn waiting(source: &dyn Source) -> anyhow::Result<Value> {
-    let waiting = block_on(Waiting::read(source, BureauNumber(READER), UnixMillis(0)))?;
+fn waiting(source: &WithStore<Caller<'_>>) -> anyhow::Result<Value> {
+    let waiting = block_on(source.waiting(BureauNumber(READER)))?;
 
     // Only a direct read needs a cursor.
     Ok(json!(format!("{:?}", Waiting { cursor: UnixMillis(0), ..waiting })))
@@ -138,7 +140,7 @@ fn waiting(source: &dyn Source) -> anyhow::Result<Value> {
 fn exported_rows(store: &Store) -> anyhow::Result<()> {
     for (day, _) in store.day_checksums() {
         for list in [DayList::Findings, DayList::Unmatched] {
-            store.each_row(list, day, &mut |_| Ok(()))?;
+            store.each_row(list, day, &mut |_| anyhow::Ok(()))?;
         }
     }
     Ok(())

@@ -4,12 +4,13 @@ use anyhow::{Context as _, ensure};
 use muniment_client::Client;
 use muniment_core::follow_up::{Answer, CaseGround, FindingType, ReplyNote};
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{self, BureauUpdated, CaseClosed, Leaf, Record, Role, Time};
-use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::{CaseState, Ledger, Proof, Reader, Reason, Source as _, View};
+use muniment_core::v1::{BureauUpdated, CaseClosed, Leaf, Record, Role, Time};
+use muniment_core::{LeafIndex, UnixMillis, v1};
+use muniment_findings::{CaseState, Evaluator, Reason, View};
 use muniment_io::now;
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
+use muniment_reader::{Ledger, Proof, Source as _};
 
 use super::format_time;
 use super::stage::Stage;
@@ -115,7 +116,7 @@ async fn appoint(stage: &Stage) -> anyhow::Result<()> {
 /// A record's view for one bureau, also in words.
 async fn view(client: &Client, leaf: LeafIndex) -> anyhow::Result<(View, Vec<String>)> {
     let ledger = Ledger { client, freshness: Freshness::Linearizable, proof: Proof::Quorum };
-    let mut reader = Reader::open(&ledger, UnixMillis(0)).await?;
+    let mut reader = Evaluator::open(&ledger, UnixMillis(0)).await?;
     let view = reader.views(&[ledger.get(leaf).await?]).await?.pop().context("a record has a view")?;
     let lines = view.in_words(&reader.bureaus);
     Ok((view, lines))

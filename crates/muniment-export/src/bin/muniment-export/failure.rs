@@ -4,7 +4,6 @@ use std::process::ExitCode;
 
 use muniment_client::{Class, Error, OptionsError, QueryError};
 use muniment_export::Fault;
-use muniment_findings::WronglyWithheld;
 use muniment_io::{UsageError, console};
 
 pub(crate) fn report(error: &anyhow::Error) -> ExitCode {
@@ -14,7 +13,9 @@ pub(crate) fn report(error: &anyhow::Error) -> ExitCode {
     // The Parquet library keeps only the text of some errors.
     let is_disk_full = ["No space left", "quota exceeded"].iter().any(|text| message.contains(text));
     let of_disk = is_disk_full.then_some("free some space, and run it again; the earlier files are whole");
-    if let Some(advice) = of_disk.or_else(|| error.downcast_ref().map(Error::advice)) {
+    if let Some(advice) =
+        of_disk.or_else(|| error.chain().find_map(|cause| cause.downcast_ref()).map(Error::advice))
+    {
         console::note(format_args!("muniment-export: what to do: {advice}")).ok();
     }
 
@@ -32,12 +33,13 @@ pub(crate) fn report(error: &anyhow::Error) -> ExitCode {
 fn class_of(error: &anyhow::Error) -> Class {
     let of_call =
         error.downcast_ref().map(Error::class).or_else(|| error.downcast_ref().map(QueryError::class));
+    let of_read = error.downcast_ref().map(muniment_reader::Error::class);
 
     match error.downcast_ref() {
         Some(Fault::Changed(_)) => Class::Tampered,
         Some(Fault::Undecidable(_)) => Class::Unavailable,
-        None if error.is::<WronglyWithheld>() => Class::Tampered,
+
         None if error.is::<UsageError>() || error.is::<OptionsError>() => Class::Malformed,
-        None => of_call.unwrap_or(Class::Other),
+        None => of_call.or(of_read).unwrap_or(Class::Other),
     }
 }

@@ -12,8 +12,8 @@ use clap::{CommandFactory as _, Parser as _};
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
 use muniment_core::{UnixMillis, mailed};
 use muniment_export::{Options, Summary, Verified, Verifier};
-use muniment_findings::words::time;
 use muniment_io::{UsageError, console, read_small};
+use muniment_reader::words::time;
 use tokio::signal::unix::{SignalKind, signal};
 
 use self::cli::{Cli, Command, Output};

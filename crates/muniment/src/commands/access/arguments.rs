@@ -3,10 +3,10 @@
 use clap::{Args, ValueEnum};
 use muniment_core::LeafIndex;
 use muniment_core::v1::{Actor, Side, Time};
+use muniment_reader::search::Spellings;
 use muniment_sharing::access::{Citation, TypedAccess};
 
 use crate::commands::query::digest;
-use crate::commands::spellings::Spellings;
 use crate::time_input::{exact_time, validity_end, validity_start};
 
 /// What `check` and `record` have in common.
@@ -109,7 +109,7 @@ pub(crate) fn claimed_time(text: &str) -> Result<Time, String> {
 #[cfg(test)]
 mod tests {
     use muniment_core::UnixMillis;
-    use muniment_findings::words::local;
+    use muniment_reader::words::local;
 
     use super::*;
 

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use muniment_client::Client;
 use muniment_core::v1::{AccessExecuted, Leaf, Side};
-use muniment_findings::{Bureaus, Parties};
 use muniment_proto::v1::AuthorisationState;
+use muniment_reader::search::Spellings;
+use muniment_reader::{Bureaus, Parties};
 use muniment_sharing::access::TypedAccess;
 
-use crate::commands::spellings::Spellings;
 use crate::commands::stale;
 
 pub(super) struct Literal<'a> {

@@ -5,6 +5,7 @@ use muniment_client::Client;
 use muniment_core::Verdict;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Outcome, Record, Side};
+use muniment_reader::search::Spellings;
 use muniment_sharing::access::TypedAccess;
 use muniment_sharing::correction::span_in_words;
 
@@ -12,7 +13,6 @@ use super::arguments::AccessArguments;
 use super::describe;
 use crate::commands::flags_in_words;
 use crate::commands::sharing::{Lines, Starting, Writing, open};
-use crate::commands::spellings::Spellings;
 use crate::exit::Exit;
 
 /// The actor of a report without `--system`. Every fact must name one.

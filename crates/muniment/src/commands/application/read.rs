@@ -2,7 +2,7 @@
 
 use clap::Args;
 use muniment_client::Client;
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 use muniment_sharing::application::{Application, ApplicationFilter, State};
 use serde_json::{Value, json};
 

@@ -14,6 +14,7 @@ use super::AuditArguments;
 use super::auditor::Auditor;
 use crate::commands::stale;
 use crate::exit::Exit;
+use crate::failure;
 
 const SAVE_INTERVAL: Duration = Duration::from_mins(10);
 /// A large state is saved less often: the audit runs at least so many times as long as a save.
@@ -52,7 +53,9 @@ pub(in crate::commands) async fn run(client: &Client, arguments: &AuditArguments
     let exit = auditor.finish(arguments.output)?;
     match is_saved {
         // A full disk must not hide a deviation.
-        Err(error) if exit == Exit::Tampered => console::note(format_args!("muniment: {error:#}"))?,
+        Err(error) if exit == Exit::Tampered => {
+            console::note(format_args!("muniment: {}", failure::message(&error)))?
+        }
         Err(error) => return Err(error),
         Ok(false) if state.is_some() => {
             console::note("the state was not saved, because the audit is incomplete")?

@@ -2,8 +2,8 @@
 
 use muniment_audit::Runs;
 use muniment_core::UnixMillis;
-use muniment_findings::words::time;
 use muniment_io::console;
+use muniment_reader::words::time;
 use serde::Serialize;
 
 #[derive(Default, Serialize)]

@@ -4,8 +4,8 @@ use clap::Args;
 use muniment_client::Client;
 use muniment_core::LeafIndex;
 use muniment_core::v1::AuthorisationGranted;
-use muniment_findings::{is_not_permitted, stated_state_at};
 use muniment_proto::v1::AuthorisationState;
+use muniment_reader::GrantState;
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter};
 use serde_json::json;
@@ -38,10 +38,10 @@ pub(super) async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::
     let stated = Box::pin(client.authorisation(leaf, sharing.freshness)).await?;
 
     let now = grant.as_ref().map_or(sharing.now, |grant| grant.now);
-    let state = stated_state_at(&stated, now);
+    let state = GrantState::stated(&stated, now);
     let terms = grant.as_ref().map_or_else(|| stated_terms(&stated, now.0), |grant| grant.terms().clone());
 
-    let mut lines = vec![("state", state.to_owned())];
+    let mut lines = vec![("state", state.to_string())];
     lines.extend(scheduled(&stated, now.0));
     lines.push(("grant", leaf.to_string()));
     lines.extend(words::stated(words::grant(&sharing, &terms)));
@@ -71,7 +71,7 @@ pub(super) async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::
 /// `None` for a caller that gets only the grant's state: a gateway, or a later processor.
 async fn records_of(sharing: &Sharing<'_>, leaf: LeafIndex) -> anyhow::Result<Option<Grant>> {
     match sharing.grants(GrantFilter { leaf: Some(leaf), ..GrantFilter::default() }).await {
-        Err(error) if is_not_permitted(&error) => Ok(None),
+        Err(error) if error.is_not_permitted() => Ok(None),
         result => Ok(result?.pop()),
     }
 }

@@ -3,9 +3,11 @@
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::BureauNumber;
+use muniment_findings::State;
 use muniment_findings::reports::{Attention, Entry, Findings, Inbox, Selection, Shown};
-use muniment_findings::{Bureaus, Need, State};
+use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console};
+use muniment_reader::Bureaus;
 
 use super::{Filters, note_cases, one_of};
 use crate::cli::{Connection, RowsFormat};
@@ -89,8 +91,7 @@ pub(super) async fn run(
 
     let select = |bureaus: &Bureaus| Ok(arguments.selection(client.bureau(), bureaus)?);
     let shown = if arguments.output == RowsFormat::Table { Shown::Lines } else { Shown::All };
-    let Inbox { findings: mut found, selection, cases } =
-        Box::pin(Inbox::read(&source, &period, select, shown)).await?;
+    let Inbox { findings: mut found, selection, cases } = source.inbox(&period, select, shown).await?;
     source.finish_with(&found.basis)?;
 
     if arguments.by_age {

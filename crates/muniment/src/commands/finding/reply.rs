@@ -6,9 +6,11 @@ use anyhow::Context as _;
 use clap::{ArgGroup, Args};
 use muniment_client::Client;
 use muniment_core::follow_up::Answer;
-use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
-use muniment_findings::{Draft, Need, Reader, Replying, require_rules};
+use muniment_core::{LeafIndex, RulesVersion};
+use muniment_findings::{Draft, Replying};
+use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console};
+use muniment_reader::require_rules;
 use serde_json::json;
 
 use super::{Filters, note_cases};
@@ -71,7 +73,7 @@ pub(super) async fn run(
 
     let source =
         Reading::open(connection, stale::reported(client, false), &arguments.store, Need::Current).await?;
-    let mut reader = Reader::open(&source, UnixMillis(0)).await?;
+    let mut reader = source.evaluator().await?;
     let selection = filters.selection(&reader.bureaus)?;
     let replying = Replying {
         bureau,

@@ -8,16 +8,16 @@ use muniment_client::{Client, LicenceCheck, LicenceCheckOptions, LicenceStatus};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, LicenceUse, LicenceUsed, Record, Time};
 use muniment_core::{UnixMillis, spelling};
-use muniment_findings::{Bureaus, Parties};
 use muniment_io::{UsageError, console, utc};
 use muniment_proto::submission::Level;
+use muniment_reader::search::Spellings;
+use muniment_reader::{Bureaus, Parties};
 use serde_json::{Value, json};
 
 use super::unquoted::Unquoted;
 use super::{UNNAMED_PARTY, of_one_owner, sought_issuer, sought_number};
 use crate::commands::record::{Outcome, submit_prepared};
 use crate::commands::sharing::open;
-use crate::commands::spellings::Spellings;
 use crate::commands::submission::Origin;
 use crate::commands::{period, query, stale, view};
 use crate::exit::Exit;

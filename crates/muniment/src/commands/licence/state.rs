@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::commands::sharing::{Lines, open, words};
 use crate::exit::Exit;
+use crate::failure;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
 
@@ -20,7 +21,9 @@ pub(super) async fn print(client: &Client, names: &Names) -> anyhow::Result<()> 
         Ok(lines) => print_one(OutputFormat::Table, &lines, &Value::Null),
         Err(error) if Exit::of(&error) == Exit::Tampered => Err(error),
         // The history needs fewer calls and rights, so it is still shown.
-        Err(error) => Ok(console::note(format_args!("cannot tell the present state: {error:#}"))?),
+        Err(error) => {
+            Ok(console::note(format_args!("cannot tell the present state: {}", failure::message(&error)))?)
+        }
     }
 }
 

@@ -9,17 +9,19 @@ use futures::{StreamExt as _, stream};
 use muniment_client::{Client, Error, LedgerRecord, LicenceStatus};
 use muniment_core::v1::{LicenceUse, LicenceUsed, Period, Question};
 use muniment_core::{Kind, Reason, UnixMillis};
+use muniment_findings::Evaluator;
 use muniment_findings::search::corrected_since;
-use muniment_findings::{Corrections, Ledger, Parties, Proof, Reader, Source as _};
 use muniment_io::console;
 use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
+use muniment_reader::licence_records::issuer_and_licence;
+use muniment_reader::search::Spellings;
+use muniment_reader::{Corrections, Ledger, Parties, Proof, Source as _};
 
-use super::{UNNAMED_PARTY, issuer_and_licence, of_one_owner, sought_issuer};
+use super::{UNNAMED_PARTY, of_one_owner, sought_issuer};
 use crate::cli::RowsFormat;
 use crate::commands::listing::Listing;
 use crate::commands::sharing::open;
-use crate::commands::spellings::Spellings;
 use crate::commands::{period, stale, views};
 use crate::exit::{Exit, Missing};
 use crate::time_input::{first_time, last_time};
@@ -96,7 +98,7 @@ pub(super) async fn run(client: &Client, arguments: &UnknownArguments) -> anyhow
         uses.apply_corrections(reader, &[question], false).await?;
     }
     let no_corrections = Corrections::default();
-    let corrections = reader.as_ref().map_or(&no_corrections, Reader::corrections);
+    let corrections = reader.as_ref().map_or(&no_corrections, Evaluator::corrections);
 
     let Some(unknown) = Box::pin(unknown_licences(client, &uses, corrections)).await? else {
         console::note("cannot tell: the member gives a status of a later release. Upgrade muniment")?;

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{LedgerRecord, ListOptions};
 use muniment_core::v1::Question;
+use muniment_findings::Evaluator;
 use muniment_findings::search::{corrected_since, depends_on_corrections};
-use muniment_findings::{Corrections, Ledger, Reader};
 use muniment_io::console;
+use muniment_reader::{Corrections, Ledger};
 
 use super::{Listing, sort_key};
 use crate::commands::period::Period;
@@ -34,7 +35,7 @@ struct LeftOut {
 
 impl<'a> Selection<'a> {
     /// Reads the corrections, if any can change the list.
-    pub(in crate::commands) async fn reader(&self) -> anyhow::Result<Option<Reader<'a>>> {
+    pub(in crate::commands) async fn reader(&self) -> anyhow::Result<Option<Evaluator<'a>>> {
         self.period.check()?;
 
         let question = self.question();
@@ -48,7 +49,7 @@ impl<'a> Selection<'a> {
     /// continue, and which records lack a checkpoint and rest on one member's word.
     pub(in crate::commands) async fn read(
         &self,
-        mut reader: Option<&mut Reader<'_>>,
+        mut reader: Option<&mut Evaluator<'_>>,
         mut is_match: impl FnMut(&LedgerRecord) -> bool,
     ) -> anyhow::Result<Listing> {
         let question = self.question();
@@ -85,7 +86,7 @@ impl<'a> Selection<'a> {
                 reader.cover_corrections(record.stub.accepted_at).await?;
             }
 
-            let corrections = reader.as_deref().map_or(&no_corrections, Reader::corrections);
+            let corrections = reader.as_deref().map_or(&no_corrections, Evaluator::corrections);
             let corrected = corrections.in_effect(&record);
             if !self.period.overlaps(&corrected) || !is_match(&corrected) {
                 unclear += u64::from(self.period.may_overlap(&record));
@@ -117,7 +118,7 @@ impl<'a> Selection<'a> {
     ) -> anyhow::Result<()> {
         let key = sort_key(corrected, self.is_by_time);
         if listing.len() < self.limit {
-            return listing.add(key, record);
+            return Ok(listing.add(key, record)?);
         }
 
         let displaced = listing.records.last_key_value().map(|(last, _)| *last).filter(|last| key < *last);

@@ -87,7 +87,7 @@ pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::R
 }
 
 fn is_unavailable(error: &anyhow::Error) -> bool {
-    error.downcast_ref::<muniment_client::Error>().is_some_and(|error| error.class() == Class::Unavailable)
+    failure::call(error).is_some_and(|error| error.class() == Class::Unavailable)
 }
 
 /// The proposed changes, or why they cannot be read. That must not hide the nodes, which operators need then.

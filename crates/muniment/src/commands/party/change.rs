@@ -3,11 +3,11 @@
 use muniment_client::{Client, Error};
 use muniment_core::v1::VocabularyAdopted;
 use muniment_core::{BureauNumber, parties};
-use muniment_findings::Bureaus;
 use muniment_io::shell::quote;
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::Holding;
 use muniment_proto::v1::count_holdings_request::Of;
+use muniment_reader::Bureaus;
 use serde_json::{Value, json};
 
 use super::{List, Parties};

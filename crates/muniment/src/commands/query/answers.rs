@@ -9,11 +9,11 @@ use muniment_client::{Answer, QueryOptions};
 use muniment_core::answer::file;
 use muniment_core::v1::Question;
 use muniment_core::{Kind, LeafIndex};
-use muniment_findings::words::extent_of;
-use muniment_findings::{Ledger, Proof, failure};
 use muniment_io::draft::Draft;
+use muniment_reader::search::Plan;
+use muniment_reader::words::extent_of;
+use muniment_reader::{Ledger, Proof};
 
-use super::plan::Plan;
 use crate::commands::listing::Listing;
 use crate::output_file::OutputFile;
 
@@ -31,7 +31,7 @@ pub(super) struct Answers<'a> {
 pub(super) async fn start(ledger: Ledger<'_>, question: &Question) -> anyhow::Result<Answer> {
     let (question, unproven) = (question.clone(), ledger.proof != Proof::Quorum);
     let options = QueryOptions { question, freshness: ledger.freshness, unproven, page_size: None };
-    Box::pin(ledger.client.query(options)).await.map_err(failure)
+    Ok(Box::pin(ledger.client.query(options)).await.map_err(muniment_reader::Error::from)?)
 }
 
 impl<'a> Answers<'a> {
@@ -53,7 +53,7 @@ impl<'a> Answers<'a> {
             if let Some(path) = save {
                 file = Some(AnswerFile::begin(path, &answer).await?);
             }
-            while let Some(page) = answer.next_page().await.map_err(failure)? {
+            while let Some(page) = answer.next_page().await.map_err(muniment_reader::Error::from)? {
                 file.iter_mut().try_for_each(|saved| saved.write(&file::page_line(&page.evidence)))?;
                 for record in page.records.iter().filter(|record| record.leaf.0 < size) {
                     listing.push(record, is_by_time)?;

@@ -6,20 +6,19 @@ mod versions;
 use muniment_client::{Client, Error, LedgerRecord};
 use muniment_core::v1::Question;
 use muniment_core::{Flag, Kind, LeafIndex, Reason, UnixMillis};
-use muniment_findings::{Bureaus, Proof, Source as _};
 use muniment_io::utc;
 use muniment_proto::record_filter::RecordName;
+use muniment_reader::{Bureaus, Proof, Source as _};
 use serde_json::{Value, json};
+use versions::{Claim, InForce};
 
-use super::super::view::{self, cited, meaning};
-use super::super::views;
-use super::ExplainArguments;
-use super::disclosures;
+use super::super::view::{cited, meaning};
+use super::super::{view, views};
+use super::{ExplainArguments, disclosures};
 use crate::commands::authorisation::rows_used;
 use crate::commands::stale;
 use crate::exit::Exit;
 use crate::rows::print_one;
-use versions::{Claim, InForce};
 
 pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> anyhow::Result<Exit> {
     let name = RecordName::Leaf(LeafIndex(arguments.leaf));

@@ -8,17 +8,15 @@ use std::sync::Arc;
 
 use muniment_client::{Class, Client, Error};
 use muniment_core::{Kind, Reason};
-use muniment_findings::Parties;
 use muniment_import::{Counts, Job, Owners, Report};
 use muniment_io::{UsageError, console, now};
-use muniment_log_parser::built_in;
-use muniment_log_parser::{Import, Mapping};
+use muniment_log_parser::{Import, Mapping, built_in};
+use muniment_reader::Parties;
 use serde_json::json;
 
 use self::progress::Bar;
 use super::{EqualRows, ImportArguments};
-use crate::commands::stale;
-use crate::commands::tag;
+use crate::commands::{stale, tag};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
@@ -85,8 +83,8 @@ pub(super) async fn import(
 }
 
 /// An import needs this version, not the newest. Otherwise each later one would stop imports until it is adopted.
-fn check_rules(import: &Import) -> Result<(), muniment_findings::Refusal> {
-    muniment_findings::compare_rules(import.rules, muniment_core::RulesVersion::LICENCE_TERMS)
+fn check_rules(import: &Import) -> muniment_reader::Result<()> {
+    muniment_reader::compare_rules(import.rules, muniment_core::RulesVersion::LICENCE_TERMS)
 }
 
 /// Asks the ledger what the mapping needs: the rules version, and sometimes the names and authorisations.

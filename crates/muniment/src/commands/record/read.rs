@@ -3,8 +3,9 @@
 use futures::StreamExt as _;
 use muniment_client::{Client, Error, LedgerRecord, ListOptions, OptionsError, WatchOptions, Watched};
 use muniment_core::LeafIndex;
-use muniment_findings::{Bureaus, Proof, Reader};
+use muniment_findings::Evaluator;
 use muniment_io::{console, utc};
+use muniment_reader::{Bureaus, Proof};
 
 use super::super::listing::{Beside, Selection};
 use super::super::{sheet, view, views};
@@ -57,10 +58,12 @@ async fn bureaus_for(client: &Client, filter: &super::FilterArguments) -> anyhow
     let members = Bureaus::of_trust(&client.current_trust());
     let is_unfiltered = matches!(filter.filter(&members), Ok(None));
     let lacks_trusted_node = matches!(
-        error.downcast_ref(),
-        Some(Error::Unreachable { .. } | Error::Options(OptionsError::NoTrustedMember))
+        error,
+        muniment_reader::Error::Call(
+            Error::Unreachable { .. } | Error::Options(OptionsError::NoTrustedMember)
+        )
     );
-    if is_unfiltered && lacks_trusted_node { Ok(members) } else { Err(error) }
+    if is_unfiltered && lacks_trusted_node { Ok(members) } else { Err(error.into()) }
 }
 
 pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
@@ -78,7 +81,7 @@ pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::
     let mut reader = selection.reader().await?;
     let records = Box::pin(selection.read(reader.as_mut(), |_| true)).await?;
 
-    let beside = reader.as_ref().map(Reader::corrections).map_or(Beside::Nothing, Beside::Corrections);
+    let beside = reader.as_ref().map(Evaluator::corrections).map_or(Beside::Nothing, Beside::Corrections);
     records.printer(&bureaus, beside).print(arguments.output)?;
     Ok(Exit::Ok)
 }

@@ -22,8 +22,8 @@ use crate::commands::submission::{Origin, Submission};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
-use crate::proto_json;
 use crate::rows::print_one;
+use crate::{failure, proto_json};
 
 /// The largest input in bytes: ample for a 64 KiB record as JSON.
 const INPUT_BYTES_MAX: u64 = 1024 * 1024;
@@ -108,7 +108,7 @@ pub(in crate::commands) async fn submit_prepared(
     // Create the receipt file first, so that a bad path fails before anything is submitted.
     let begin = |path: &Path| match OutputFile::receipt(is_confidential(prepared)).create(path) {
         Ok(draft) => Ok((path.display().to_string(), draft)),
-        Err(error) => Err(UsageError(format!("cannot save the receipt: {error:#}"))),
+        Err(error) => Err(UsageError(format!("cannot save the receipt: {}", failure::message(&error)))),
     };
     let receipt_file = receipt_path.map(begin).transpose()?;
 
@@ -131,7 +131,9 @@ pub(in crate::commands) async fn submit_prepared(
 
     let printed = print(&Outcome::of(&submission));
     match printed {
-        Err(error) if error.is::<Refusal>() => return submission.forget().and(Err(error)),
+        Err(error) if failure::cause::<Refusal>(&error).is_some() => {
+            return submission.forget().and(Err(error));
+        }
         printed => printed?,
     }
     submission.submitted.renewed.map_or(Ok(()), warn_of_clock_skew)?;

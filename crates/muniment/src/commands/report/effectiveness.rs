@@ -5,8 +5,8 @@ use std::ops::Range;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
-use muniment_findings::Need;
-use muniment_findings::reports::{Effectiveness, TERMINALS};
+use muniment_findings::reports::TERMINALS;
+use muniment_findings_cache::Need;
 use muniment_io::console;
 
 use super::{By, period_in_words, print_totals};
@@ -62,7 +62,7 @@ pub(super) async fn run(
 
     let ledger = stale::reported(client, arguments.unproven);
     let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
-    let report = Box::pin(Effectiveness::read(&source, periods, arguments.terminals)).await?;
+    let report = source.effectiveness(periods, arguments.terminals).await?;
     source.finish_with(report.basis())?;
 
     match (arguments.output, arguments.by) {

@@ -4,8 +4,9 @@ use clap::builder::PossibleValue;
 use clap::{Args, ValueEnum};
 use muniment_client::Client;
 use muniment_core::UnixMillis;
-use muniment_findings::reports::{Listed, Reconciliation};
-use muniment_findings::{Line, Need};
+use muniment_findings::Line;
+use muniment_findings::reports::Listed;
+use muniment_findings_cache::Need;
 use muniment_io::console;
 
 use super::{By, period_in_words, print_totals};
@@ -84,7 +85,7 @@ pub(super) async fn run(
 
     let ledger = stale::reported(client, arguments.unproven);
     let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
-    let report = Reconciliation::read(&source, &period, listed).await?;
+    let report = source.reconciliation(&period, listed).await?;
     source.finish_with(report.basis())?;
 
     match (arguments.output, arguments.by) {

@@ -7,7 +7,7 @@ use muniment_core::v1::{
     AuthorisationAmended, AuthorisationGranted, CataloguePublished, CatalogueUpdated, Item, Period,
     ShareClass, SharingApplied, SharingMode,
 };
-use muniment_findings::words::{local, time};
+use muniment_reader::words::{local, time};
 use muniment_sharing::{Draft, Event, Sharing};
 
 use super::Lines;

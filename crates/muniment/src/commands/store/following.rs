@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
-use muniment_findings::{Follower, Progress, Round, WronglyWithheld, is_not_permitted};
+use muniment_findings_cache::{Follower, Progress, Round};
 use muniment_io::{UsageError, console, now};
 use tokio::runtime::Runtime;
 use tokio::sync::{oneshot, watch};
@@ -122,7 +122,7 @@ impl Following {
         let started_at = now();
         let round = match self.catch_up(meter).await {
             // The bureau's rights may have changed during the round.
-            Err(error) if error.is::<WronglyWithheld>() => self.catch_up(meter).await?,
+            Err(muniment_reader::Error::WronglyWithheld(_)) => self.catch_up(meter).await?,
             outcome => outcome?,
         };
 
@@ -136,7 +136,7 @@ impl Following {
         Ok(round)
     }
 
-    async fn catch_up(&mut self, meter: &mut Meter) -> anyhow::Result<Round> {
+    async fn catch_up(&mut self, meter: &mut Meter) -> muniment_reader::Result<Round> {
         let mut report = |progress: Progress| {
             self.status.send_modify(|status| status.add_progress(&progress));
             match progress {
@@ -151,7 +151,9 @@ impl Following {
 }
 
 fn is_permanent(error: &anyhow::Error) -> bool {
-    Exit::of(error) == Exit::Tampered || is_not_permitted(error) || error.is::<UsageError>()
+    Exit::of(error) == Exit::Tampered
+        || failure::is_not_permitted(error)
+        || failure::cause::<UsageError>(error).is_some()
 }
 
 /// A follower blocks while it judges or writes. On the caller's runtime, that could delay signals and requests.

@@ -1,6 +1,7 @@
 //! A command's source of findings: the store if it can answer, or else the ledger, with progress.
 
 use std::io;
+use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -10,9 +11,10 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::Dismissal;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
-use muniment_findings::{Basis, Directory, Ledger, Need, Proof, Source, Store, Visit, WithStore};
+use muniment_findings_cache::{Need, WithStore};
 use muniment_io::console;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
+use muniment_reader::{Basis, Directory, Ledger, Proof, Result, Source, Visit, VisitWhile};
 use parking_lot::Mutex;
 
 use super::StoreArguments;
@@ -23,11 +25,24 @@ use crate::cli::Connection;
 const STEP_RECORDS: u64 = 1_000;
 
 pub(crate) struct Reading<'a> {
-    source: WithStore<Ledger<'a>>,
+    source: WithStore<Metered<'a>>,
     /// Whether the user has said nothing about a store, and one could serve this read.
     lacks_store: bool,
+}
+
+/// A ledger that shows how many records have been read.
+pub(crate) struct Metered<'a> {
+    ledger: Ledger<'a>,
     records_read: AtomicU64,
     meter: Arc<Mutex<Meter>>,
+}
+
+impl<'a> Deref for Reading<'a> {
+    type Target = WithStore<Metered<'a>>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.source
+    }
 }
 
 impl<'a> Reading<'a> {
@@ -45,14 +60,15 @@ impl<'a> Reading<'a> {
         let shared = Arc::clone(&meter);
         let notify = Arc::new(move |notice: &str| shared.lock().note(notice));
 
-        let source = Box::pin(WithStore::open(ledger, dir.as_deref(), need, notify)).await?;
-        Ok(Self { source, lacks_store, records_read: AtomicU64::new(0), meter })
+        let store = Box::pin(WithStore::open(ledger, dir.as_deref(), need, notify)).await?.store;
+        let ledger = Metered { ledger, records_read: AtomicU64::new(0), meter };
+        Ok(Self { source: WithStore { ledger, store }, lacks_store })
     }
 
     /// Ends the progress. Call it before printing the result.
     pub(crate) fn finish(&self) {
-        let is_large = self.records_read.load(Ordering::Relaxed) >= STEP_RECORDS;
-        let mut meter = self.meter.lock();
+        let is_large = self.ledger.records_read.load(Ordering::Relaxed) >= STEP_RECORDS;
+        let mut meter = self.ledger.meter.lock();
         meter.clear();
 
         if self.lacks_store && is_large && meter.is_slow() {
@@ -75,7 +91,9 @@ impl<'a> Reading<'a> {
         }
         Ok(())
     }
+}
 
+impl Metered<'_> {
     fn count_record(&self) {
         let count = self.records_read.fetch_add(1, Ordering::Relaxed) + 1;
         if count.is_multiple_of(STEP_RECORDS) {
@@ -84,51 +102,44 @@ impl<'a> Reading<'a> {
     }
 }
 
-impl Source for Reading<'_> {
-    fn scan<'a>(&'a self, question: Question, visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<Basis>> {
+impl Source for Metered<'_> {
+    fn scan_while<'a>(&'a self, question: Question, visit: VisitWhile<'a>) -> BoxFuture<'a, Result<Basis>> {
         let mut counted = move |found: &LedgerRecord| {
             self.count_record();
             visit(found)
         };
-        async move { self.source.scan(question, &mut counted).await }.boxed()
+        async move { self.ledger.scan_while(question, &mut counted).await }.boxed()
     }
 
-    fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<()>> {
-        self.source.confidential(kinds, visit)
+    fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, Result<()>> {
+        self.ledger.confidential(kinds, visit)
     }
 
-    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, anyhow::Result<LedgerRecord>> {
-        self.source.get(leaf)
+    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, Result<LedgerRecord>> {
+        self.ledger.get(leaf)
     }
 
-    fn check(
-        &self,
-        request: CheckAccessRequest,
-    ) -> BoxFuture<'_, anyhow::Result<Option<CheckAccessResponse>>> {
-        self.source.check(request)
+    fn check(&self, request: CheckAccessRequest) -> BoxFuture<'_, Result<Option<CheckAccessResponse>>> {
+        self.ledger.check(request)
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, anyhow::Result<Option<Dismissal>>> {
-        self.source.dismissal(closing)
+    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<Dismissal>>> {
+        self.ledger.dismissal(closing)
     }
 
-    fn directory(&self) -> BoxFuture<'_, anyhow::Result<Directory>> {
-        self.source.directory()
+    fn directory(&self) -> BoxFuture<'_, Result<Directory>> {
+        self.ledger.directory()
     }
 
     fn caller(&self) -> Option<BureauNumber> {
-        self.source.caller()
+        self.ledger.caller()
     }
 
     fn now(&self) -> UnixMillis {
-        self.source.now()
+        self.ledger.now()
     }
 
     fn may_be_stale(&self) -> bool {
-        self.source.may_be_stale()
-    }
-
-    fn store(&self) -> Option<&Store> {
-        self.source.store()
+        self.ledger.may_be_stale()
     }
 }

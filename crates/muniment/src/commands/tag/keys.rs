@@ -12,11 +12,11 @@ use muniment_core::LeafIndex;
 use muniment_core::tag::{INDEX_BYTES_MAX, KEYS_PER_YEAR_MAX, KeyError, TagKey, TagKeys, YEARS_MAX, Year};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Record, SubjectKeyDestroyed, Time};
-use muniment_findings::Proof;
 use muniment_findings::citizen::KeyHistory;
-use muniment_io::tag_keys::{self, INDEX, key_file, key_file_at};
-use muniment_io::{UsageError, console, now};
+use muniment_io::tag_keys::{INDEX, key_file, key_file_at};
+use muniment_io::{UsageError, console, now, tag_keys};
 use muniment_proto::submission::Level;
+use muniment_reader::Proof;
 
 use super::{load_own, own_bureau, unusable};
 use crate::commands::stale;

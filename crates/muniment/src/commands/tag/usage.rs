@@ -6,9 +6,9 @@ use clap::Args;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_findings::citizen::{Usage, Use};
-use muniment_findings::words::{MAY_BE_DECIDED, flags, kind_name, time};
-use muniment_findings::{Bureaus, Proof};
 use muniment_io::console;
+use muniment_reader::words::{MAY_BE_DECIDED, flags, kind_name, time};
+use muniment_reader::{Bureaus, Proof};
 use serde_json::{Value, json};
 
 use super::input::Input;

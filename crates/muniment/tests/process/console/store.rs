@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::net::TcpStream;
 
-use muniment_findings::Follower;
+use muniment_findings_cache::Follower;
 use serde_json::{Value, json};
 
 use super::server::{Console, start_server};

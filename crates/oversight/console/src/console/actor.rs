@@ -5,18 +5,19 @@ use base64::engine::general_purpose::STANDARD;
 use muniment_core::tag::{Person, TagKeys, Year};
 use muniment_core::v1::{Actor, AuthenticationMethod};
 use muniment_core::{LeafIndex, Suite, UnixMillis};
-use muniment_findings::Source as _;
 use muniment_io::{UsageError, tag_keys};
+use muniment_reader::Source as _;
 
 use super::settings::Settings;
 use super::{Console, Login, own_bureau};
+use crate::Error;
 use crate::api::Api;
 
 const SYSTEM: &str = "system:console";
 
 /// Identifiers are put in upper case before they are tagged, so the subject's digest keeps its letter case.
-fn person(subject: &str) -> anyhow::Result<Person> {
-    Ok(Person::parse(&format!("staff:{}", Suite::Sha256.hash(&[subject.as_bytes()])))?)
+fn person(subject: &str) -> Result<Person, Error> {
+    Person::parse(&format!("staff:{}", Suite::Sha256.hash(&[subject.as_bytes()]))).map_err(Error::of_keys)
 }
 
 pub(super) fn keys(api: &Api, settings: &Settings) -> Result<TagKeys, UsageError> {
@@ -34,11 +35,13 @@ pub(super) fn keys(api: &Api, settings: &Settings) -> Result<TagKeys, UsageError
 
 impl Console {
     /// The keys are read each time, so that a new year's needs no restart.
-    pub(super) fn tag(&self, subject: &str, at: UnixMillis) -> anyhow::Result<[u8; 32]> {
+    pub(super) fn tag(&self, subject: &str, at: UnixMillis) -> Result<[u8; 32], Error> {
         let person = person(subject)?;
         Ok(match &self.login {
-            Login::Proxy(file) => keys(&self.api, &Settings::read(file)?)?.tag(&person, at)?,
-            Login::Demo { keys, .. } => keys.tag(&person, at)?,
+            Login::Proxy(file) => {
+                keys(&self.api, &Settings::read(file)?)?.tag(&person, at).map_err(Error::of_keys)?
+            }
+            Login::Demo { keys, .. } => keys.tag(&person, at).map_err(Error::of_keys)?,
         })
     }
 
@@ -77,7 +80,7 @@ impl std::str::FromStr for Trace {
 ///
 /// # Errors
 /// If the record is not from this bureau's console, its year's key is gone, or a call fails.
-pub async fn who(api: &Api, settings: &Settings, trace: Trace) -> anyhow::Result<Option<String>> {
+pub async fn who(api: &Api, settings: &Settings, trace: Trace) -> Result<Option<String>, Error> {
     let keys = keys(api, settings)?;
     let (tag, years) = match trace {
         Trace::Tag(tag) => (tag.to_vec(), Vec::from_iter(keys.years().filter(|it| keys.keys(*it).is_ok()))),
@@ -95,7 +98,8 @@ pub async fn who(api: &Api, settings: &Settings, trace: Trace) -> anyhow::Result
     };
     for subject in settings.staff.keys() {
         for year in &years {
-            if keys.tags_in(&person(subject)?, *year)?.iter().any(|it| it[..] == tag) {
+            if keys.tags_in(&person(subject)?, *year).map_err(Error::of_keys)?.iter().any(|it| it[..] == tag)
+            {
                 return Ok(Some(subject.clone()));
             }
         }

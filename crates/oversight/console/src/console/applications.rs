@@ -11,9 +11,9 @@ use super::settings::Role;
 use super::terms::Terms;
 use crate::failure::Failure;
 
-async fn find(sharing: &Sharing<'_>, leaf: u64) -> anyhow::Result<Application> {
+async fn find(sharing: &Sharing<'_>, leaf: u64) -> Result<Application, Failure> {
     let filter = ApplicationFilter { leaf: Some(LeafIndex(leaf)), ..ApplicationFilter::default() };
-    Box::pin(sharing.application(filter)).await
+    Ok(Box::pin(sharing.application(filter)).await?)
 }
 
 #[derive(Deserialize)]

@@ -14,11 +14,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures::stream;
-use muniment_client::{QueryError, QueryOptions};
+use muniment_client::QueryOptions;
 use muniment_core::{BureauNumber, LeafIndex};
 use muniment_evidence::{Options, Tokens, Wanted};
+use muniment_findings::Evaluator;
 use muniment_findings::search::corrected_since;
-use muniment_findings::{Reader, failure};
 use muniment_io::UsageError;
 use serde::Deserialize;
 use serde_json::json;
@@ -103,19 +103,21 @@ async fn next_chunk(file: File) -> io::Result<Option<(Vec<u8>, File)>> {
     tokio::task::spawn_blocking(read).await?
 }
 
-async fn write(console: &Console, request: &Request) -> anyhow::Result<Exported> {
+async fn write(console: &Console, request: &Request) -> Result<Exported, Failure> {
     let (client, freshness, dir) = (&console.api.client, console.api.freshness, tempfile::tempdir()?);
     let leaves = Vec::from_iter(request.leaves.iter().copied().map(LeafIndex));
     let corrected;
     let wanted = match request.question.as_deref().map(question).transpose()? {
         Some(question) => {
             let why = "an answer to a question with a tag is never signed: export its records instead";
-            anyhow::ensure!(!muniment_client::names_persons(&question), UsageError(why.to_owned()));
+            if muniment_client::names_persons(&question) {
+                return Err(UsageError(why.to_owned()).into());
+            }
 
             let options =
                 QueryOptions { question: question.clone(), freshness, unproven: false, page_size: None };
-            let (answer, ledger) = (client.query(options).await.map_err(failure)?, console.api.ledger(false));
-            let mut reader = Reader::open(&ledger, corrected_since(&question)).await?;
+            let (answer, ledger) = (client.query(options).await?, console.api.ledger(false));
+            let mut reader = Evaluator::open(&ledger, corrected_since(&question)).await?;
             corrected = reader.corrected_matches(&[question]).await?;
             Wanted::Answer(Box::new(answer), &corrected)
         }
@@ -131,8 +133,6 @@ async fn write(console: &Console, request: &Request) -> anyhow::Result<Exported>
         short_receipts: client.has_short_receipts(),
         progress: &|_| (),
     };
-    let exported = Box::pin(muniment_evidence::export(client, wanted, &options)).await;
-    let (package, warnings) =
-        exported.map_err(|error| error.downcast::<QueryError>().map_or_else(|other| other, failure))?;
+    let (package, warnings) = Box::pin(muniment_evidence::export(client, wanted, &options)).await?;
     Ok(Exported { file: File::open(&target)?, not_stamped: package.stamp_counts().not_stamped, warnings })
 }

@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use muniment_core::follow_up::{Answer, CaseGround};
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Draft, FindingType, Ledger, Reader, Replying, WithStore, require_rules};
+use muniment_findings::{Draft, Evaluator, FindingType, Replying};
+use muniment_findings_cache::WithStore;
 use muniment_io::now;
+use muniment_reader::{Ledger, require_rules};
 use serde::Deserialize;
 
 use super::Console;
@@ -30,14 +32,14 @@ fn replying(console: &Console, answer: &str, text: &str, seen: Option<u64>) -> R
     Ok(Replying { bureau: console.bureau, answer, text, retract: false, seen: seen.map(LeafIndex) })
 }
 
-async fn source(console: &Console) -> anyhow::Result<WithStore<Ledger<'_>>> {
+async fn source(console: &Console) -> Result<WithStore<Ledger<'_>>, Failure> {
     require_rules(&console.api.client, RulesVersion::FOLLOW_UP).await?;
-    console.api.for_writing().await
+    Ok(console.api.for_writing().await?)
 }
 
 /// The replies and closings on which a write about some leaves depends. The other side of a dispute can add
 /// at most one, so it cannot keep a write from being confirmed.
-fn history(reader: &Reader<'_>, bureau: BureauNumber, about: &BTreeSet<LeafIndex>) -> BTreeSet<LeafIndex> {
+fn history(reader: &Evaluator<'_>, bureau: BureauNumber, about: &BTreeSet<LeafIndex>) -> BTreeSet<LeafIndex> {
     let cases = || about.iter().filter_map(|leaf| reader.case(*leaf).ok());
     let of_cases =
         cases().flat_map(|it| [it.replies.first().map(|it| it.leaf), it.closing.as_ref().map(|it| it.leaf)]);
@@ -51,13 +53,13 @@ pub(super) async fn check_unchanged(console: &Console, write: &Write) -> Result<
     let Some(reviewed) = &write.history else { return Ok(()) };
     let ledger = console.api.ledger(false);
     let is_same =
-        history(&Reader::open(&ledger, UnixMillis(0)).await?, console.bureau, &write.about) == *reviewed;
+        history(&Evaluator::open(&ledger, UnixMillis(0)).await?, console.bureau, &write.about) == *reviewed;
     is_same
         .then_some(())
         .ok_or_else(|| Failure::refused("changed", "a reply or a closing has come since the review"))
 }
 
-fn of_replies(reader: &Reader<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
+fn of_replies(reader: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
     let about = drafts.iter().flat_map(|it| it.leaves.iter().copied()).collect();
     let accepted = drafts.iter().flat_map(|it| it.still_accepted.iter().copied()).collect();
     // An acceptance is refused until the corrections are read. A denial must not be held up by them.
@@ -101,7 +103,7 @@ impl Action for Reply {
         let selection = Selection { types, ..Selection::default() };
 
         let source = source(console).await?;
-        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
+        let mut reader = source.evaluator().await?;
         let drafts = Box::pin(replying.to_leaves(&mut reader, &[leaf].into(), &selection)).await?;
         // Retractions of a case's records are replies to those records.
         let is_to_case = reader.case(leaf).is_ok() && drafts.len() == 1;
@@ -155,7 +157,7 @@ impl Action for ReplyAll {
         let period = UnixMillis(self.since_ms.unwrap_or(0))..UnixMillis(self.until_ms);
 
         let source = source(console).await?;
-        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
+        let mut reader = source.evaluator().await?;
         let drafts = Box::pin(replying.to_unanswered(&mut reader, &period, &selection)).await?;
         let mut plan = of_replies(&reader, &replying, drafts, Readers::Record);
         let shown = selection.leaves.iter().copied().map(LeafIndex);
@@ -206,7 +208,7 @@ impl Action for OpenCase {
         check_supervisor(console).await?;
 
         let source = source(console).await?;
-        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
+        let mut reader = source.evaluator().await?;
         let ground =
             CaseGround { bureau: reader.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         let (record, is_party) = Box::pin(reader.opening(&ground, &about)).await?;
@@ -260,7 +262,7 @@ impl Action for CloseCase {
         check_supervisor(console).await?;
 
         let source = source(console).await?;
-        let mut reader = Reader::open(&source, UnixMillis(0)).await?;
+        let mut reader = source.evaluator().await?;
         if reader.case(case)?.supervisor != console.bureau.0 {
             return Err(Failure::refused(
                 "not_supervisor",

@@ -1,7 +1,7 @@
 //! Giving, amending, suspending, resuming and revoking a grant. `muniment-sharing` drafts them.
 
 use muniment_core::{Kind, LeafIndex, UnixMillis};
-use muniment_findings::Source as _;
+use muniment_reader::Source as _;
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Changes, Grant, GrantFilter, Step};
 use serde::Deserialize;

@@ -13,9 +13,9 @@ use bytes::Bytes;
 use muniment_core::identifier::Identifier;
 use muniment_core::tag::{Person, TagKeys};
 use muniment_findings::citizen::{Usage, Use};
-use muniment_findings::words::kind_name;
-use muniment_findings::{Ledger, Proof};
 use muniment_io::tag_keys;
+use muniment_reader::words::kind_name;
+use muniment_reader::{Ledger, Proof};
 use muniment_sharing::Sharing;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 use super::access::Staff;
 use super::settings::{Role, Settings};
 use super::{Console, Login, Shared};
+use crate::Error;
 use crate::api::respond;
 use crate::failure::{Failure, invalid};
 
@@ -74,7 +75,7 @@ fn person(typed: &str) -> Result<Person, Failure> {
     person.ok_or_else(|| Failure::refused("invalid_person", "the identifier is incomplete or mistyped"))
 }
 
-async fn titles(sharing: &Sharing<'_>, uses: &[Use]) -> anyhow::Result<BTreeMap<String, String>> {
+async fn titles(sharing: &Sharing<'_>, uses: &[Use]) -> Result<BTreeMap<String, String>, Failure> {
     let named = uses.iter().map(|used| used.current.what.clone());
     let codes: BTreeSet<String> = named.filter(|code| Identifier::parse(code).is_ok()).collect();
 
@@ -106,15 +107,15 @@ fn use_json(used: &Use, title: Option<&String>, sharing: &Sharing<'_>) -> Value 
 
 impl Console {
     /// The keys are read each time, so that a new or a destroyed one needs no restart.
-    fn subject_keys(&self) -> anyhow::Result<TagKeys> {
+    fn subject_keys(&self) -> Result<TagKeys, Error> {
         let dir: Option<PathBuf> = match &self.login {
             Login::Proxy(file) => Settings::read(file)?.subject_keys,
             Login::Demo { subject_keys, .. } => subject_keys.clone(),
         };
-        let missing = || anyhow::anyhow!("the console has no keys of citizens' tags: set `subject_keys`");
+        let missing = || Error::of_keys("the console has no keys of citizens' tags: set `subject_keys`");
 
-        let keys = tag_keys::load(&dir.ok_or_else(missing)?)?;
-        keys.check_owner(self.api.client.trust(), self.bureau)?;
+        let keys = tag_keys::load(&dir.ok_or_else(missing)?).map_err(Error::of_keys)?;
+        keys.check_owner(self.api.client.trust(), self.bureau).map_err(Error::of_keys)?;
         Ok(keys)
     }
 }

@@ -23,8 +23,9 @@ impl<K: Ord> Rows<K> {
         bureau: BureauNumber,
         kind: &'static str,
         row: &Value,
-    ) -> anyhow::Result<()> {
-        let row = to_raw_value(row)?;
+    ) -> muniment_sharing::Result<()> {
+        let row =
+            to_raw_value(row).map_err(|error| muniment_sharing::Error::Unreadable(error.to_string()))?;
         if self.shares.admit(bureau, kind, row.get().len()) {
             self.rows.push((key, row));
         }

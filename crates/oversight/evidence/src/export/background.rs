@@ -9,10 +9,12 @@ use muniment_client::{Client, LedgerRecord};
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex, Reason};
-use muniment_findings::{Finding, Ledger, Proof, Reader, View};
+use muniment_findings::{Evaluator, Finding, View};
 use muniment_proto::record_filter::RecordName;
+use muniment_reader::{Ledger, Proof};
 
 use super::{CONCURRENCY, Options};
+use crate::Result;
 use crate::package::parties::speaks_for;
 
 /// A record to add.
@@ -41,13 +43,13 @@ pub(super) async fn read(
     client: &Client,
     options: &Options<'_>,
     subjects: &[LedgerRecord],
-) -> anyhow::Result<Background> {
+) -> Result<Background> {
     let Some(since) = subjects.iter().map(|subject| subject.stub.accepted_at).min() else {
         return Ok(Background::default());
     };
     let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
     let ledger = Ledger { client, freshness: options.freshness, proof };
-    let mut reader = Reader::open(&ledger, since).await?;
+    let mut reader = Evaluator::open(&ledger, since).await?;
 
     let views = reader.views(subjects).await?;
     let mut links: BTreeSet<Link> = subjects.iter().flat_map(named_in_case).collect();
@@ -102,11 +104,7 @@ fn rests_on(found: &LedgerRecord) -> Option<Link> {
     }
 }
 
-async fn fetch(
-    client: &Client,
-    options: &Options<'_>,
-    links: BTreeSet<Link>,
-) -> anyhow::Result<Vec<LedgerRecord>> {
+async fn fetch(client: &Client, options: &Options<'_>, links: BTreeSet<Link>) -> Result<Vec<LedgerRecord>> {
     let freshness = options.freshness;
     let get = |link: Link| async move {
         let (Link::Record(leaf) | Link::Cited(leaf)) = link;

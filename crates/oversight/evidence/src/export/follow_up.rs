@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::Client;
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
-use muniment_findings::{Ledger, Proof, Reader};
+use muniment_findings::Evaluator;
+use muniment_reader::{Ledger, Proof};
 
 use super::Options;
+use crate::Result;
 
 /// Some replies, cases and closings. None is private or confidential, since a package is made to be passed
 /// on.
@@ -24,14 +26,14 @@ impl FollowUp {
         client: &Client,
         options: &Options<'_>,
         (selected, since): (&BTreeMap<LeafIndex, BureauNumber>, UnixMillis),
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self> {
         let mut found = Self::default();
         if client.parties(options.freshness).await?.rules < RulesVersion::FOLLOW_UP.0.into() {
             return Ok(found);
         }
         let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
         let ledger = Ledger { client, freshness: options.freshness, proof };
-        for view in Reader::open(&ledger, since).await?.followed_up(selected).await? {
+        for view in Evaluator::open(&ledger, since).await?.followed_up(selected).await? {
             let (open, secret): (Vec<_>, Vec<_>) =
                 view.cases.iter().partition(|it| it.ground.is_some() && !it.is_confidential);
             let secret: BTreeSet<LeafIndex> = secret.iter().map(|it| it.leaf).collect();

@@ -2,13 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muniment_client::{Client, LedgerRecord, QueryError};
+use muniment_client::{Client, LedgerRecord};
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Question;
-use muniment_core::{Kind, LeafIndex, Reason};
-use muniment_findings::licences::{LICENCE_DECISIONS, decided_licence, flagged_use};
+use muniment_core::{Kind, LeafIndex};
+use muniment_findings::licences::flagged_use;
+use muniment_reader::licence_records::decided_licence;
+use muniment_state_machine::rules::LICENCE_DECISIONS;
 
 use super::Options;
+use crate::{Error, Result};
 
 /// The licences that selected uses have a flag for, by issuer.
 #[derive(Debug, Default)]
@@ -28,7 +31,7 @@ impl Licences {
         client: &Client,
         options: &Options<'_>,
         mut visit: impl FnMut(&LedgerRecord, LeafIndex),
-    ) -> anyhow::Result<Option<String>> {
+    ) -> Result<Option<String>> {
         if self.0.is_empty() {
             return Ok(None);
         }
@@ -48,8 +51,8 @@ impl Licences {
                 };
                 let mut answer = match options.ask(client, question.clone()).await {
                     // A bureau without the right may still have recorded the licence itself.
-                    Err(error)
-                        if is_not_permitted(&error)
+                    Err(Error::Read(error))
+                        if error.is_not_permitted()
                             && let Some(own) = client.bureau() =>
                     {
                         options.ask(client, Question { submitters: vec![own.0], ..question }).await?
@@ -81,8 +84,4 @@ impl Licences {
             )
         }))
     }
-}
-
-fn is_not_permitted(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref(), Some(QueryError::Call(error)) if error.reason() == Some(Reason::NotPermitted))
 }

@@ -10,9 +10,9 @@ use muniment_core::{BureauNumber, LeafIndex, Reason};
 
 use super::selection::Selection;
 use super::{Options, titles};
-use crate::Bureaus;
 use crate::package::bureaus::NAMING;
 use crate::package::manifest::RECEIPTS_MAX;
+use crate::{Bureaus, Result};
 
 /// Returns the approvals of the parties' titles, and of the registration and current name of each bureau
 /// concerned, and the data sets' catalogue entries. Warns of bureaus without a name. One that only signs gets
@@ -21,7 +21,7 @@ pub(super) async fn collect(
     client: &Client,
     options: &Options<'_>,
     selection: &Selection,
-) -> anyhow::Result<(BTreeSet<LeafIndex>, Vec<String>)> {
+) -> Result<(BTreeSet<LeafIndex>, Vec<String>)> {
     if selection.leaves.is_empty() {
         return Ok(Default::default());
     }

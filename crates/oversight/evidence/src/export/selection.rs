@@ -7,14 +7,16 @@ use muniment_core::terms::cited;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex, UnixMillis};
-use muniment_findings::words::MAY_BE_DECIDED;
-use muniment_findings::{Corrections, Ledger, Proof, repetition_key};
 use muniment_io::UsageError;
+use muniment_reader::corrections::repetition_key;
+use muniment_reader::words::MAY_BE_DECIDED;
+use muniment_reader::{Corrections, Ledger, Proof};
 
 use super::follow_up::FollowUp;
 use super::licences::Licences;
 use super::related::Related;
 use super::{Options, background};
+use crate::Result;
 use crate::package::catalogue::Catalogue;
 use crate::package::manifest::{RECEIPTS_MAX, RECORDS_MAX};
 use crate::package::parties::parties;
@@ -85,14 +87,14 @@ impl Selection {
         &mut self,
         client: &Client,
         options: &Options<'_>,
-    ) -> anyhow::Result<Option<String>> {
+    ) -> Result<Option<String>> {
         const LACKING: &str = "the package may lack the records of cases, applications, late paperwork and the other sides' reports";
 
         while !self.subjects.is_empty() {
             let subjects = std::mem::take(&mut self.subjects);
             let background = match background::read(client, options, &subjects).await {
                 // The last surviving copy may be damaged elsewhere. What it still proves must be exportable.
-                Err(error) if options.is_stale() => return Ok(Some(format!("{LACKING}: {error:#}"))),
+                Err(error) if options.is_stale() => return Ok(Some(format!("{LACKING}: {error}"))),
                 background => background?,
             };
             self.is_uncertain |= background.is_uncertain;
@@ -117,7 +119,7 @@ impl Selection {
         &mut self,
         client: &Client,
         options: &Options<'_>,
-    ) -> anyhow::Result<Vec<String>> {
+    ) -> Result<Vec<String>> {
         let (mut related, licences) = (Related::default(), std::mem::take(&mut self.licences));
         let add = |found: &LedgerRecord, root| {
             if !self.leaves.contains_key(&found.leaf) {
@@ -185,7 +187,7 @@ impl Selection {
         &self,
         client: &Client,
         options: &Options<'_>,
-    ) -> anyhow::Result<BTreeMap<(LeafIndex, BureauNumber), LeafIndex>> {
+    ) -> Result<BTreeMap<(LeafIndex, BureauNumber), LeafIndex>> {
         let Some(since) = self.since.filter(|_| !self.by_content.is_empty()) else {
             return Ok(BTreeMap::new());
         };

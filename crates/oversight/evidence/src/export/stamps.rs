@@ -21,7 +21,7 @@ use crate::anchor::{OPAQUE_SYSTEM, cosigned};
 use crate::package::entry::Entry;
 use crate::package::writer::Writer;
 use crate::token::check_opaque;
-use crate::{Fault, Progress, Token};
+use crate::{Fault, Progress, Result, Token};
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -42,7 +42,7 @@ impl Stamps {
         options: &Options<'_>,
         (leaves, since): (&[LeafIndex], UnixMillis),
         writer: &mut Writer,
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self> {
         let mut anchors = ask(client, options, since).await?;
         let (mut stamps, mut left) = (Self::default(), leaves);
         let mut sizes: BTreeMap<u64, TreeSize> = BTreeMap::new();
@@ -92,7 +92,7 @@ impl Stamps {
         found: &LedgerRecord,
         note_leaf: LeafIndex,
         writer: &mut Writer,
-    ) -> anyhow::Result<Option<TreeSize>> {
+    ) -> Result<Option<TreeSize>> {
         let Some(Anchored::TimestampToken(token)) = anchored(found) else { return Ok(None) };
         let actor = found.record.as_ref().and_then(|record| record.actor.as_ref());
         let is_opaque = actor.is_some_and(|actor| actor.system == OPAQUE_SYSTEM);
@@ -156,7 +156,7 @@ fn usable<'a>(
 }
 
 /// Asks from the start of a day, because an exact time would tell members which record is exported.
-async fn ask(client: &Client, options: &Options<'_>, since: UnixMillis) -> anyhow::Result<Answer> {
+async fn ask(client: &Client, options: &Options<'_>, since: UnixMillis) -> Result<Answer> {
     let question = Question {
         kinds: vec![Kind::Anchor.number().into()],
         submitters: vec![options.stamps_by.0],

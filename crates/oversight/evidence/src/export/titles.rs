@@ -7,6 +7,7 @@ use muniment_core::{Kind, LeafIndex, Reason};
 use muniment_proto::v1::ListDossiersRequest;
 
 use super::Options;
+use crate::Result;
 use crate::package::catalogue::{Catalogue, entry_of};
 
 /// Adds each data set's entry as it was at the last record that names it, so that a later renaming does not change
@@ -15,7 +16,7 @@ pub(super) async fn with_entries(
     client: &Client,
     options: &Options<'_>,
     selected: &Catalogue,
-) -> anyhow::Result<Catalogue> {
+) -> Result<Catalogue> {
     let mut catalogue = selected.clone();
     let named = selected.last_named.keys().filter(|code| Identifier::parse(code).is_ok());
 
@@ -33,7 +34,7 @@ pub(super) async fn with_entries(
 }
 
 /// None if the certificate's role lacks the call. The package then shows codes.
-async fn entries(client: &Client, options: &Options<'_>, codes: &[String]) -> anyhow::Result<Vec<Dossier>> {
+async fn entries(client: &Client, options: &Options<'_>, codes: &[String]) -> Result<Vec<Dossier>> {
     let mut request = ListDossiersRequest {
         kind: Kind::CataloguePublished.number().into(),
         data_sets: codes.to_vec(),

@@ -12,9 +12,9 @@ use super::Basis;
 use super::entry::Entry;
 use super::files::Files;
 use super::writer::Writer;
-use crate::Fault;
+use crate::{Fault, Result};
 
-pub(crate) fn write(writer: &mut Writer, roster: &Roster) -> anyhow::Result<()> {
+pub(crate) fn write(writer: &mut Writer, roster: &Roster) -> Result<()> {
     let Some(part) = roster.before_long_lists() else {
         return writer.write(Entry::Roster, &roster.encode());
     };

@@ -15,7 +15,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::verify::{Outcome, Proven, ReceiptVerifier};
 use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
-use muniment_findings::repetition_key;
+use muniment_reader::corrections::repetition_key;
 
 use super::bureaus::NAMING;
 use super::catalogue::Catalogue;

@@ -5,14 +5,15 @@ use std::io::{self, BufWriter, Write as _};
 use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use muniment_core::Suite;
 use muniment_io::UsageError;
+use muniment_reader::OnFile as _;
 use tempfile::TempDir;
 
 use super::entry::{Entry, FOLDERS};
 use super::manifest::Manifest;
 use super::zip;
+use crate::Result;
 
 /// The zip file's name in the draft directory.
 const ZIP: &str = "package.zip";
@@ -28,7 +29,7 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    pub(crate) fn create(target: &Path, suite: Suite) -> anyhow::Result<Self> {
+    pub(crate) fn create(target: &Path, suite: Suite) -> Result<Self> {
         let name = target.display();
         if fs::symlink_metadata(target).is_ok() {
             return Err(UsageError(format!("{name} exists: choose a new name for the package")).into());
@@ -39,26 +40,26 @@ impl Writer {
         let draft = tempfile::Builder::new().prefix("unfinished-").permissions(private).tempdir_in(parent);
         let draft = draft.map_err(|error| UsageError(format!("create {name}: {}", error.kind())))?;
         for folder in FOLDERS {
-            fs::create_dir(draft.path().join(folder)).with_context(|| format!("write {name}"))?;
+            fs::create_dir(draft.path().join(folder)).on_file(format!("write {name}"))?;
         }
         Ok(Self { draft, target: target.to_owned(), manifest: Manifest::new(suite), unlisted: Vec::new() })
     }
 
     /// Adds bytes to the end of a file. [`Self::list`] must follow the last.
-    pub(crate) fn append(&self, entry: Entry, bytes: &[u8]) -> anyhow::Result<()> {
+    pub(crate) fn append(&self, entry: Entry, bytes: &[u8]) -> Result<()> {
         let file = File::options().create(true).append(true).open(self.path(entry));
-        file.and_then(|mut file| file.write_all(bytes)).with_context(|| self.failed(entry))
+        Ok(file.and_then(|mut file| file.write_all(bytes)).on_file(self.failed(entry))?)
     }
 
     /// Adds a complete file to the manifest.
-    pub(crate) fn list(&mut self, entry: Entry) -> anyhow::Result<()> {
+    pub(crate) fn list(&mut self, entry: Entry) -> Result<()> {
         let digest = File::open(self.path(entry)).and_then(|file| self.manifest.algorithm.hash_all(file));
-        let digest = digest.with_context(|| self.failed(entry))?;
+        let digest = digest.on_file(self.failed(entry))?;
         self.manifest.insert(entry, &digest);
         Ok(())
     }
 
-    pub(crate) fn write(&mut self, entry: Entry, bytes: &[u8]) -> anyhow::Result<()> {
+    pub(crate) fn write(&mut self, entry: Entry, bytes: &[u8]) -> Result<()> {
         self.append(entry, bytes)?;
 
         if entry.is_listed() {
@@ -70,7 +71,7 @@ impl Writer {
     }
 
     /// Writes the manifest, and the zip file if the target is one. Returns where the package is for now.
-    pub(crate) fn close(&self) -> anyhow::Result<PathBuf> {
+    pub(crate) fn close(&self) -> Result<PathBuf> {
         self.append(Entry::Manifest, self.manifest.to_string().as_bytes())?;
         if self.is_zip() {
             let write = || {
@@ -78,14 +79,15 @@ impl Writer {
                 let entries = [Entry::Manifest].into_iter().chain(self.manifest.entries());
                 let entries = entries.chain(self.unlisted.iter().copied());
                 zip::write(BufWriter::new(file), entries, |entry| File::open(self.path(entry)))
+                    .map_err(io::Error::other)
             };
-            write().with_context(|| format!("write {}", self.target.display()))?;
+            write().on_file(format!("write {}", self.target.display()))?;
         }
         Ok(self.package())
     }
 
     /// Flushes the package and gives it its name.
-    pub(crate) fn finish(mut self) -> anyhow::Result<()> {
+    pub(crate) fn finish(mut self) -> Result<()> {
         let rename = || -> io::Result<()> {
             // One flush serves thousands of files. A crash before it leaves only the temporary directory.
             let package = File::open(self.package())?;
@@ -96,7 +98,7 @@ impl Writer {
             }
             fs::rename(self.package(), &self.target)
         };
-        rename().with_context(|| format!("write {}", self.target.display()))?;
+        rename().on_file(format!("write {}", self.target.display()))?;
         let is_renamed = !self.is_zip();
         self.draft.disable_cleanup(is_renamed);
         Ok(())

@@ -258,9 +258,10 @@ pub(super) fn write(
     out: impl Write,
     entries: impl Iterator<Item = Entry>,
     open: impl Fn(Entry) -> io::Result<File>,
-) -> anyhow::Result<()> {
-    let (mut zip, time) =
-        (ZipArchiveWriter::new(out), UtcDateTime::from_unix(i64::try_from(now().0 / 1_000)?));
+) -> Result<(), rawzip::Error> {
+    let mut zip = ZipArchiveWriter::new(out);
+    let time = UtcDateTime::from_unix((now().0 / 1_000).cast_signed());
+
     for entry in entries {
         let file = zip.new_file(entry.to_string()).compression_method(CompressionMethod::DEFLATE);
         let (mut raw, counter) = file.last_modified(time).start()?;

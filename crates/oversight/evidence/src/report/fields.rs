@@ -1,8 +1,8 @@
 //! Lists the fields of a record or a question, so that the page leaves none out.
 
+use std::io;
 use std::sync::LazyLock;
 
-use anyhow::Context as _;
 use muniment_core::{UnixMillis, hex};
 use muniment_proto::FILE_DESCRIPTOR_SET;
 use prost::Message;
@@ -18,14 +18,15 @@ pub(super) const QUESTION: &str = "muniment.v1.Question";
 /// Longer byte strings, such as certificates, are cut.
 const BYTES_SHOWN_MAX: usize = 64;
 
-pub(super) fn descriptor(name: &str) -> anyhow::Result<MessageDescriptor> {
+pub(super) fn descriptor(name: &str) -> io::Result<MessageDescriptor> {
     static POOL: LazyLock<Option<DescriptorPool>> =
         LazyLock::new(|| DescriptorPool::decode(FILE_DESCRIPTOR_SET).ok());
-    POOL.as_ref().and_then(|pool| pool.get_message_by_name(name)).context("read this build's schema")
+    let found = POOL.as_ref().and_then(|pool| pool.get_message_by_name(name));
+    found.ok_or_else(|| io::Error::other("this build's schema cannot be read"))
 }
 
 /// Adds a row for each field that is set. `name` is the message's.
-pub(super) fn add(table: &mut Table, name: &str, message: &impl Message) -> anyhow::Result<()> {
+pub(super) fn add(table: &mut Table, name: &str, message: &impl Message) -> io::Result<()> {
     let message = DynamicMessage::decode(descriptor(name)?, &message.encode_to_vec()[..])?;
     add_below(table, &message, ("", ""));
     Ok(())

@@ -41,7 +41,7 @@ pub(super) fn facts(
     package: &Package,
     directory: &Directory<'_>,
     verifier: Verifier<'_>,
-) -> anyhow::Result<Table> {
+) -> io::Result<Table> {
     let (mut table, founding) = (Table::default(), package.roster.founding());
     match &package.answer {
         Some(answer) => {
@@ -73,7 +73,7 @@ pub(super) fn facts(
     Ok(table)
 }
 
-fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>) -> anyhow::Result<()> {
+fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>) -> io::Result<()> {
     let rule = if *question == Question::default() {
         Html::both("全部记录", "All records")
     } else {

@@ -1,5 +1,7 @@
 //! One record's part of the page.
 
+use std::io;
+
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Outcome, Record};
 use muniment_core::verify::Proven;
@@ -14,7 +16,7 @@ pub(super) fn section(
     (package, directory): (&Package, &Directory<'_>),
     row: &Row,
     proven: &Proven,
-) -> anyhow::Result<String> {
+) -> io::Result<String> {
     let mut heading =
         fields::record(proven.index.0).then(&Html::text("·")).then(&names::kind(proven.stub.kind.into()));
     if package.answer.is_some() && !row.is_match {

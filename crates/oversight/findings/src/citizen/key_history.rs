@@ -7,10 +7,11 @@ use muniment_core::tag::{KEYS_PER_YEAR_MAX, TagKeys, Year};
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex};
+use muniment_reader::reads::of_kinds;
+use muniment_reader::{Result, Source};
 
 use super::search::body;
-use crate::read::{Source, of_kinds};
-use crate::refusal::Refusal;
+use crate::error::Refusal;
 
 /// It stands between the year and the new key's number in a `key_id`. Ledgers have this text, so it must not change.
 const REPLACED_BY: &str = " replaced by key ";
@@ -29,7 +30,7 @@ impl KeyHistory {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn read(source: &dyn Source, bureau: BureauNumber) -> anyhow::Result<Self> {
+    pub async fn read(source: &dyn Source, bureau: BureauNumber) -> Result<Self> {
         let mut history = Self::default();
         let mut add = |found: &LedgerRecord| {
             if let Some(Body::SubjectKeyDestroyed(key)) = body(found) {

@@ -12,15 +12,17 @@ use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex};
+use muniment_reader::Result;
+use muniment_reader::reads::of_kinds;
 
-use crate::read::{Reader, of_kinds};
+use crate::read::Evaluator;
 use crate::search::matches;
 
 /// Records whose `record` has the corrected values.
 pub(super) type Records = BTreeMap<LeafIndex, LedgerRecord>;
 
 pub(super) struct Search<'a, 'b> {
-    reader: &'a mut Reader<'b>,
+    reader: &'a mut Evaluator<'b>,
     bureau: BureauNumber,
     /// Each record that was found, as it was first stated.
     pub(super) stated: Records,
@@ -46,7 +48,7 @@ fn tags_of(found: &LedgerRecord) -> &[Vec<u8>] {
 }
 
 impl<'a, 'b> Search<'a, 'b> {
-    pub(super) const fn new(reader: &'a mut Reader<'b>, bureau: BureauNumber) -> Self {
+    pub(super) const fn new(reader: &'a mut Evaluator<'b>, bureau: BureauNumber) -> Self {
         Self {
             reader,
             bureau,
@@ -58,7 +60,7 @@ impl<'a, 'b> Search<'a, 'b> {
     }
 
     /// The accesses and licence uses that concern the person with these tags.
-    pub(super) async fn uses(&mut self, tags: &[Vec<u8>]) -> anyhow::Result<Records> {
+    pub(super) async fn uses(&mut self, tags: &[Vec<u8>]) -> Result<Records> {
         let mut found =
             self.by(tags, |subject_tags| Question { subject_tags, ..Question::default() }).await?;
         found.extend(self.by(tags, |holder_tags| Question { holder_tags, ..Question::default() }).await?);
@@ -79,7 +81,7 @@ impl<'a, 'b> Search<'a, 'b> {
     }
 
     /// Replaces each disclosure by its target, if that is an earlier confidential record of the bureau.
-    async fn with_disclosed(&mut self, found: Records) -> anyhow::Result<Records> {
+    async fn with_disclosed(&mut self, found: Records) -> Result<Records> {
         let mut resolved = Records::new();
         for (leaf, record) in found {
             let Some(Body::Disclosed(disclosed)) = body(&record) else {
@@ -100,7 +102,7 @@ impl<'a, 'b> Search<'a, 'b> {
 
     /// The accesses that the `subjects_listed` records belong to. A confidential one needs a disclosure: its
     /// own, or the list's.
-    async fn listed_accesses(&mut self, found: &Records) -> anyhow::Result<Records> {
+    async fn listed_accesses(&mut self, found: &Records) -> Result<Records> {
         let lists = found.values().filter_map(|it| match body(it)? {
             Body::SubjectsListed(listed) => Some((it, listed)),
             _ => None,
@@ -127,7 +129,7 @@ impl<'a, 'b> Search<'a, 'b> {
         &mut self,
         values: &[T],
         question: impl Fn(Vec<T>) -> Question,
-    ) -> anyhow::Result<Records> {
+    ) -> Result<Records> {
         let values = Vec::from_iter(values.iter().cloned().collect::<BTreeSet<_>>());
         let mut found = Records::new();
         for chunk in values.chunks(VALUES_MAX) {
@@ -138,7 +140,7 @@ impl<'a, 'b> Search<'a, 'b> {
     }
 
     /// The records that match with their corrected values.
-    async fn ask(&mut self, question: Question) -> anyhow::Result<Records> {
+    async fn ask(&mut self, question: Question) -> Result<Records> {
         let mut all = self.reader.corrected_matches(std::slice::from_ref(&question)).await?;
         let mut add = |found: &LedgerRecord| {
             all.push(found.clone());

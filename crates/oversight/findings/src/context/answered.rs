@@ -5,10 +5,10 @@ use std::sync::Arc;
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::FindingType;
 use muniment_core::{LeafIndex, UnixMillis};
+use muniment_reader::statement::Statement;
 
 use super::Context;
 use crate::follow_up::{Case, Doubt, Reply};
-use crate::statement::Statement;
 use crate::view::View;
 
 impl Context {

@@ -6,14 +6,14 @@ use std::hash::{BuildHasher as _, RandomState};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::{Flag, LeafIndex, UnixMillis};
+use muniment_reader::Corrections;
+use muniment_reader::statement::{CONSUMER, Statement, folded_id};
 
 use super::Context;
 use super::judge::Judge;
 use super::parallel::RowTotals;
-use crate::corrections::Corrections;
 use crate::grants::{Cited, History};
 use crate::recount::{Counted, Entry, Parallel, Quota, Recount, Room, Sums};
-use crate::statement::{CONSUMER, Statement, folded_id};
 
 /// The most parallel grants in one recount. Each of its reports adds up the room in all of them.
 const PARALLEL_MAX: usize = 256;

@@ -5,6 +5,7 @@ use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Leaf, Record};
 use muniment_core::{BureauNumber, Flag, LeafIndex, UnixMillis, Verdict};
+use muniment_reader::statement::{CONSUMER, PROVIDER, Statement};
 use muniment_state_machine::rules::Grant;
 
 use super::judge::Judge;
@@ -12,7 +13,6 @@ use super::notice::Use;
 use crate::editions::Edition;
 use crate::finding::LatePaperwork;
 use crate::grants::{Cited, History, Sought};
-use crate::statement::{CONSUMER, PROVIDER, Statement};
 
 /// The most uncited grants of one bureau with which a use is compared. They are the oldest whose terms may include it,
 /// so that no later grant takes a cover away.

@@ -4,12 +4,12 @@
 //! on a later correction, or on the other half of the exchange.
 
 use muniment_core::follow_up::FindingType;
+use muniment_reader::corrections::Correction;
+use muniment_reader::statement::{CONSUMER, PROVIDER, Statement};
 
 use super::judge::Judge;
-use crate::corrections::Correction;
 use crate::finding::{Decided, Finding, Ruling, State, Values};
 use crate::follow_up::{DecidedBy, Decision};
-use crate::statement::{CONSUMER, PROVIDER, Statement};
 use crate::view::View;
 
 impl Judge<'_> {

@@ -6,11 +6,11 @@ use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::Record;
 use muniment_core::{Kind, Nature};
+use muniment_reader::DAY_MS;
+use muniment_reader::corrections::Correction;
 
 use super::Context;
 use super::version::{JUDGED, Recheck, Version};
-use crate::DAY_MS;
-use crate::corrections::Correction;
 use crate::finding::{Finding, Key};
 use crate::grants::{Cited, History};
 use crate::view::{Remark, View};

@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use muniment_client::LedgerRecord;
 use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
+use muniment_reader::corrections::copies::is_late_misuse;
+use muniment_reader::corrections::spelled;
+use muniment_reader::statement::{CONSUMER, Statement};
 use muniment_state_machine::rules::Rechecked;
 
 use super::Context;
-use crate::corrections::copies::is_late_misuse;
-use crate::corrections::spelled;
 use crate::grants::WantedGrants;
 use crate::licences::WantedLicences;
-use crate::statement::{CONSUMER, Statement};
 
 /// The flags whose meaning depends on grants.
 const OF_GRANTS: Verdict = Rechecked::FLAGS.with(Flag::A09).with(Flag::A10);

@@ -2,6 +2,8 @@
 
 use muniment_core::v1::Outcome;
 use muniment_core::{Flag, Verdict};
+use muniment_reader::Party;
+use muniment_reader::statement::{CONSUMER, PROVIDER, Speaker, Statement};
 use muniment_state_machine::rules::Rechecked;
 
 use super::cover::Cover;
@@ -10,8 +12,6 @@ use super::version::{Recheck, Version};
 use super::withdrawn::WITHDRAWN;
 use crate::finding::{Finding, FindingType};
 use crate::grants::Cited;
-use crate::names::Party;
-use crate::statement::{CONSUMER, PROVIDER, Speaker, Statement};
 use crate::view::{Remark, View, Voice};
 
 /// The flags of a use that say nothing about its form.

@@ -10,14 +10,14 @@ use std::sync::{Arc, OnceLock};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::{LeafIndex, UnixMillis};
+use muniment_reader::Corrections;
+use muniment_reader::statement::{Speaker, Statement};
 
 use super::Context;
 use super::counting::{Counting, Recorded};
 use super::judge::Judge;
-use crate::corrections::Corrections;
 use crate::grants::{Cited, History};
 use crate::recount::{Entry, Sums};
-use crate::statement::{Speaker, Statement};
 
 /// The most parallel grants with which one use is compared. They are the newest whose terms may include it.
 const COMPARED_MAX: usize = 16;

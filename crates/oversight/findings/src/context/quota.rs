@@ -4,6 +4,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::Record;
 use muniment_core::{Flag, Verdict};
+use muniment_reader::statement::CONSUMER;
 
 use super::Context;
 use super::judge::Judge;
@@ -12,7 +13,6 @@ use super::version::Version;
 use crate::finding::{Finding, FindingType, LatePaperwork};
 use crate::grants::{Cited, History};
 use crate::recount::{Excess, Overrun, Recount};
-use crate::statement::CONSUMER;
 use crate::view::{Remark, View, Voice};
 
 /// A correction of one of these can bring rows under a quota.

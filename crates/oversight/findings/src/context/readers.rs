@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use muniment_client::LedgerRecord;
 use muniment_core::BureauNumber;
 use muniment_core::terms::cited;
+use muniment_reader::statement::Statement;
 
 use super::Context;
 use super::judge::Judge;
 use crate::finding::Finding;
 use crate::grants::Cited;
-use crate::statement::Statement;
 use crate::view::{Remark, View};
 
 impl Judge<'_> {

@@ -6,12 +6,12 @@ use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::Record;
 use muniment_core::{Flag, LeafIndex, RulesVersion, UnixMillis, Verdict};
+use muniment_reader::corrections::Correction;
+use muniment_reader::statement::Statement;
 use muniment_state_machine::rules::{Grant, Rechecked, recheck};
 
 use super::judge::Judge;
-use crate::corrections::Correction;
 use crate::grants::Cited;
-use crate::statement::Statement;
 
 /// The fields on which A01 to A08 and A11 depend.
 pub(super) const JUDGED: [&str; 7] =

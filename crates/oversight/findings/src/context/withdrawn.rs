@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, UnixMillis, Verdict};
+use muniment_reader::statement::{CONSUMER, PROVIDER, Statement};
 use muniment_state_machine::rules::Rechecked;
 
 use super::judge::Judge;
@@ -13,7 +14,6 @@ use super::version::Version;
 use crate::finding::{Finding, FindingType};
 use crate::grants::Cited;
 use crate::licences::{LicenceKey, flagged_use};
-use crate::statement::{CONSUMER, PROVIDER, Statement};
 use crate::view::Remark;
 
 pub(super) const WITHDRAWN: Verdict = OF_LICENCE.with(Flag::A10);

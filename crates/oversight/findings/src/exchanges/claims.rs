@@ -6,6 +6,8 @@ use std::collections::HashMap;
 use muniment_client::LedgerRecord;
 use muniment_core::limits::{FUTURE_MS, LATE_REPORT_MS};
 use muniment_core::{LeafIndex, UnixMillis};
+use muniment_reader::Result;
+use muniment_reader::statement::{Statement, folded_id};
 
 use super::days::{DaySet, Days};
 use super::decided_uses::{DecidedUses, Joined, place};
@@ -15,10 +17,9 @@ use super::{both_sides, providers_cover};
 use crate::context::Context;
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::FollowUp;
-use crate::statement::{Statement, folded_id};
 
 #[derive(Default)]
-pub(crate) struct Claims {
+pub struct Claims {
     /// The IDs under which a submitter has corrections that the other side cannot read. That side would pair
     /// the reports differently, so the submitter makes no claim under these, around those days.
     obscured: HashMap<(u32, (bool, String)), DaySet>,
@@ -27,18 +28,13 @@ pub(crate) struct Claims {
 }
 
 impl Claims {
-    pub(crate) fn add(
-        &mut self,
-        found: &LedgerRecord,
-        report: &Report,
-        context: &Context,
-    ) -> anyhow::Result<()> {
+    pub(crate) fn add(&mut self, found: &LedgerRecord, report: &Report, context: &Context) -> Result<()> {
         self.note_obscured(found, report, context);
         self.decided.add(report)
     }
 
     /// Call this after the last report, and before the first exchange is judged.
-    pub(crate) fn complete(&mut self, context: &Context) -> anyhow::Result<()> {
+    pub(crate) fn complete(&mut self, context: &Context) -> Result<()> {
         self.joined = std::mem::take(&mut self.decided).join(&context.owners.today)?;
         Ok(())
     }
@@ -67,7 +63,7 @@ impl Claims {
     }
 
     /// Gives an exchange its findings. No half is missing before it is due at `now`.
-    pub(crate) fn judge(&self, exchange: &mut Exchange, follow_up: &FollowUp, now: UnixMillis) {
+    pub fn judge(&self, exchange: &mut Exchange, follow_up: &FollowUp, now: UnixMillis) {
         for finding in exchange.reports.iter_mut().flat_map(|report| &mut report.findings) {
             if let Some(joined) = self.joined.get(&place(finding)) {
                 finding.clone_from(joined);
@@ -167,12 +163,12 @@ impl Claims {
 }
 
 /// Whether the other side has had a day since the ledger accepted a report, and since its claimed time.
-pub(crate) fn is_due(report: &Report, now: UnixMillis) -> bool {
+pub fn is_due(report: &Report, now: UnixMillis) -> bool {
     deadlines(report).iter().all(|deadline| now > *deadline)
 }
 
 /// The times after which a report without its other half is judged differently.
-pub(crate) fn deadlines(report: &Report) -> [UnixMillis; 2] {
+pub fn deadlines(report: &Report) -> [UnixMillis; 2] {
     [report.changed_ms, report.last_ms].map(|ms| UnixMillis(ms.saturating_add(LATE_REPORT_MS)))
 }
 

@@ -5,13 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use muniment_reader::{Error, Parties, Result, Spool};
+
 use super::both_sides::{Half, are_of_both_sides, joined};
 use super::pairing::GROUP_MAX;
 use super::report::Report;
 use super::said::Said;
 use crate::finding::{Finding, Key};
-use crate::names::Parties;
-use crate::spool::Spool;
 
 /// Findings that replace those of their reports, by leaf and key.
 pub(super) type Joined = BTreeMap<(u64, Key), Finding>;
@@ -25,7 +25,7 @@ pub(super) struct DecidedUses {
 }
 
 impl DecidedUses {
-    pub(super) fn add(&mut self, report: &Report) -> anyhow::Result<()> {
+    pub(super) fn add(&mut self, report: &Report) -> Result<()> {
         // An acknowledgement has no such finding, so only accesses have two.
         if report.is_delivery || halves(report).next().is_none() {
             return Ok(());
@@ -36,10 +36,10 @@ impl DecidedUses {
         self.reports.push(report.leaf, report)
     }
 
-    pub(super) fn join(mut self, parties: &Parties) -> anyhow::Result<Joined> {
+    pub(super) fn join(mut self, parties: &Parties) -> Result<Joined> {
         let mut reports = Vec::new();
         if !self.ids.is_empty() {
-            self.reports.each(|report| {
+            self.reports.each::<Error>(|report| {
                 reports.extend((!self.ids.is_disjoint(&ids_of(&report))).then_some(report));
                 Ok(())
             })?;

@@ -10,7 +10,7 @@ use crate::finding::Finding;
 /// How the two sides relate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
-pub(crate) enum Status {
+pub enum Status {
     Matched = 0,
     Mismatched = 1,
     OneSided = 2,
@@ -52,12 +52,12 @@ impl Status {
 }
 
 #[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Exchange {
+pub struct Exchange {
     #[prost(enumeration = "Status", tag = "1")]
     pub(crate) status: i32,
     /// Never empty. The first one gives the line its ID and parties.
     #[prost(message, repeated, tag = "2")]
-    pub(crate) reports: Vec<Report>,
+    pub reports: Vec<Report>,
     /// Whether these parties have further reports with this ID.
     #[prost(bool, tag = "3")]
     pub(crate) id_reused: bool,
@@ -75,7 +75,7 @@ pub(crate) struct Exchange {
     pub(crate) may_be_corrected: bool,
     /// The findings of its own reports, once [`super::Claims`] has collected them.
     #[prost(message, repeated, tag = "7")]
-    pub(crate) findings: Vec<Finding>,
+    pub findings: Vec<Finding>,
     /// The consumer's reports that lack a citation, and have no finding because of the provider's.
     #[prost(uint64, repeated, tag = "9")]
     pub(crate) covered_by_provider: Vec<u64>,
@@ -87,12 +87,12 @@ impl Exchange {
     }
 
     /// Two reports that belong together.
-    pub(crate) fn pair(first: Report, second: Report, id_reused: bool) -> Self {
+    pub fn pair(first: Report, second: Report, id_reused: bool) -> Self {
         let status = if first.agrees_with(&second) { Status::Matched } else { Status::Mismatched };
         Self::new(status, vec![first, second], id_reused)
     }
 
-    pub(crate) fn first(&self) -> &Report {
+    pub fn first(&self) -> &Report {
         &self.reports[0]
     }
 
@@ -113,7 +113,7 @@ impl Exchange {
     }
 
     /// Whether a reconciliation lists it even if matched exchanges are not wanted.
-    pub(crate) fn is_notable(&self) -> bool {
+    pub fn is_notable(&self) -> bool {
         self.status() != Status::Matched || self.is_corrected()
     }
 
@@ -122,7 +122,7 @@ impl Exchange {
     }
 
     /// The time at which it counts: the start of the earliest of its own reports.
-    pub(crate) fn counted_at(&self) -> UnixMillis {
+    pub fn counted_at(&self) -> UnixMillis {
         UnixMillis(self.own_reports().iter().map(|report| report.from_ms).min().unwrap_or_default())
     }
 
@@ -136,7 +136,7 @@ impl Exchange {
     }
 
     /// Whether it has one report, and the other half is missing or may be.
-    pub(crate) fn is_single(&self) -> bool {
+    pub fn is_single(&self) -> bool {
         matches!(self.status(), Status::OneSided | Status::Pending | Status::CannotTell)
     }
 
@@ -154,7 +154,7 @@ impl Exchange {
     }
 
     /// The bureaus that reported a side or owe a report, without repeats. `None` stands for an unknown one.
-    pub(crate) fn bureaus(&self) -> Vec<Option<u32>> {
+    pub fn bureaus(&self) -> Vec<Option<u32>> {
         let submitters = self.own_reports().iter().flat_map(|it| it.also_by.iter().chain([&it.submitter]));
         let mut all: Vec<_> =
             submitters.copied().map(Some).chain(self.is_single().then_some(self.awaited)).collect();

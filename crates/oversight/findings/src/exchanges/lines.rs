@@ -2,6 +2,8 @@
 
 use chrono::SecondsFormat;
 use muniment_io::utc;
+use muniment_reader::Bureaus;
+use muniment_reader::words::{local, time};
 use serde::Serialize;
 
 use super::exchange::{Exchange, Status};
@@ -9,9 +11,7 @@ use super::report::{Corrected, Report, SIDES};
 use super::totals::name;
 use crate::figures::is_counted;
 use crate::finding::{Finding, FindingType, State};
-use crate::names::Bureaus;
 use crate::view::Voice;
-use crate::words::{local, time};
 
 /// One exchange of a reconciliation.
 #[derive(Clone, Copy, Debug)]

@@ -9,16 +9,15 @@ use std::collections::VecDeque;
 use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_core::limits::FUTURE_MS;
+use muniment_reader::{DAY_MS, Error, Result, Spool};
 
 use super::days::Days;
 use super::exchange::{Exchange, Status};
 use super::pairing::{GROUP_MAX, may_pair};
 use super::report::Report;
-use crate::DAY_MS;
-use crate::spool::Spool;
 
 /// Whether the halves of this data set's exchanges may have different IDs.
-pub(crate) fn applies_to(data_set: &str) -> bool {
+pub fn applies_to(data_set: &str) -> bool {
     data_set.starts_with("xroad:")
 }
 
@@ -74,7 +73,7 @@ impl OtherIds {
     }
 
     /// Returns the exchange if its status is final, and otherwise keeps it for [`Self::finish`].
-    pub(crate) fn offer(&mut self, exchange: Exchange) -> anyhow::Result<Option<Exchange>> {
+    pub(crate) fn offer(&mut self, exchange: Exchange) -> Result<Option<Exchange>> {
         if !applies_to(exchange.data_set()) {
             return Ok(Some(exchange));
         }
@@ -91,7 +90,7 @@ impl OtherIds {
         Ok(Some(exchange))
     }
 
-    fn keep(&mut self, exchange: &Exchange) -> anyhow::Result<()> {
+    fn keep(&mut self, exchange: &Exchange) -> Result<()> {
         let report = exchange.first();
         let days = days_that_see(report.from_ms);
 
@@ -103,13 +102,10 @@ impl OtherIds {
     }
 
     /// Visits the exchanges that were kept. Halves on either side of midnight get a line each.
-    pub(crate) fn finish(
-        mut self,
-        mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+    pub(crate) fn finish(mut self, mut visit: impl FnMut(Exchange) -> Result<()>) -> Result<()> {
         let mut waiting = VecDeque::<Unpaired>::new();
 
-        self.unpaired.each(|next| {
+        self.unpaired.each::<Error>(|next| {
             while let Some(alone) = waiting.pop_front_if(|earlier| !earlier.is_near(&next)) {
                 alone.into_line().map_or(Ok(()), &mut visit)?;
             }

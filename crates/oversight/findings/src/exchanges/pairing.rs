@@ -21,21 +21,21 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
+use muniment_reader::{Result, Spool};
 
 use self::agreement::Agreement;
 use self::by_id::ById;
-pub(crate) use self::by_id::is_near;
+pub use self::by_id::is_near;
 pub(super) use self::by_id::{GROUP_MAX, may_pair};
 use self::calendar::{Calendar, Place};
-pub(crate) use self::single::{Reporters, Surroundings, Viewpoint, Withheld};
+pub use self::single::{Reporters, Surroundings, Viewpoint, Withheld};
 use super::days::DaySet;
 use super::exchange::{Exchange, Status};
 use super::other_ids::OtherIds;
 use super::report::Report;
-use crate::spool::Spool;
 
 /// Collects reports in any order.
-pub(crate) struct Pairing {
+pub struct Pairing {
     reports: Spool<Place, Report>,
     hasher: RandomState,
     surroundings: Surroundings,
@@ -60,7 +60,7 @@ impl Pairing {
         Self { reports: Spool::new(), hasher: RandomState::new(), surroundings }
     }
 
-    pub(crate) fn add(&mut self, report: &Report) -> anyhow::Result<()> {
+    pub(crate) fn add(&mut self, report: &Report) -> Result<()> {
         self.surroundings.reporters.add(report);
         self.reports.push(Place::of(report, &self.hasher), report)
     }
@@ -93,8 +93,8 @@ impl Pairing {
     pub(crate) fn finish(
         self,
         viewpoint: &Viewpoint<'_>,
-        mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+        mut visit: impl FnMut(Exchange) -> Result<()>,
+    ) -> Result<()> {
         let mut other_ids = OtherIds::new();
         self.pair_by_id(viewpoint, |exchange| other_ids.offer(exchange)?.map_or(Ok(()), &mut visit))?;
         other_ids.finish(visit)
@@ -103,8 +103,8 @@ impl Pairing {
     fn pair_by_id(
         self,
         viewpoint: &Viewpoint<'_>,
-        mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+        mut visit: impl FnMut(Exchange) -> Result<()>,
+    ) -> Result<()> {
         let Self { mut reports, hasher, surroundings } = self;
         let single = |report| surroundings.single(report, viewpoint);
 
@@ -138,8 +138,8 @@ impl Pairing {
 fn pair_day_by_day(
     mut by_day: Spool<(u64, u64, Place), Seen>,
     single: &dyn Fn(Report) -> Exchange,
-    mut visit: impl FnMut(Exchange) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
+    mut visit: impl FnMut(Exchange) -> Result<()>,
+) -> Result<()> {
     let mut by_id = ById::new(single);
     let mut agreement = Agreement::default();
     let mut offer = |day, found: Vec<Exchange>| {

@@ -5,17 +5,17 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Outcome, Side};
 use muniment_core::{Flag, Hash, Kind, UnixMillis, Verdict};
 use muniment_io::utc;
+use muniment_reader::Party;
+use muniment_reader::corrections::{Correction, digest, items, spelled};
+use muniment_reader::statement::{Statement, folded_id};
 use muniment_state_machine::rules::Rechecked;
 
 use super::days::Days;
 use super::said::Said;
 use crate::context::Context;
-use crate::corrections::{Correction, digest, items, spelled};
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::{Case, CaseMark};
 use crate::grants::Cited;
-use crate::names::Party;
-use crate::statement::{Statement, folded_id};
 use crate::view::{Remark, View};
 
 /// The sides, by their index in [`Report::parties`].
@@ -57,22 +57,22 @@ pub(crate) struct Corrected {
 
 /// An access, a delivery or an acknowledgement.
 #[derive(Clone, PartialEq, prost::Message)]
-pub(crate) struct Report {
+pub struct Report {
     #[prost(uint64, tag = "1")]
-    pub(crate) leaf: u64,
+    pub leaf: u64,
     #[prost(uint32, tag = "2")]
-    pub(crate) submitter: u32,
+    pub submitter: u32,
     #[prost(bool, tag = "3")]
     pub(crate) is_consumer: bool,
     #[prost(bool, tag = "4")]
-    pub(crate) is_delivery: bool,
+    pub is_delivery: bool,
     #[prost(string, tag = "5")]
-    pub(crate) exchange: String,
+    pub exchange: String,
     /// The provider and the consumer.
     #[prost(message, repeated, tag = "6")]
-    pub(crate) parties: Vec<Party>,
+    pub parties: Vec<Party>,
     #[prost(uint64, tag = "7")]
-    pub(crate) from_ms: u64,
+    pub from_ms: u64,
     /// The last millisecond of its claimed time.
     #[prost(uint64, tag = "8")]
     pub(crate) last_ms: u64,
@@ -122,7 +122,7 @@ pub(crate) struct Report {
 
 impl Report {
     /// `None` unless the record is readable and reports a side. Ignores retries.
-    pub(crate) fn of(found: &LedgerRecord, view: &View, context: &Context) -> Option<Self> {
+    pub fn of(found: &LedgerRecord, view: &View, context: &Context) -> Option<Self> {
         let record = found.record.as_ref().filter(|_| !context.corrections.is_retry(found))?;
         let (mut names, side, values) = stated(record.body.as_ref()?)?;
         let (current, (parties, _)) = (Statement::of(view.current(found)?)?, view.parties.as_ref()?);
@@ -208,7 +208,7 @@ impl Report {
     }
 
     /// Whether it has each party and value. A stored one may not.
-    pub(crate) const fn is_whole(&self) -> bool {
+    pub const fn is_whole(&self) -> bool {
         self.parties.len() == SIDES.len() && self.values.len() == FIELDS.len()
     }
 
@@ -219,27 +219,27 @@ impl Report {
         Statement { parties, exchange: &self.exchange, what: self.data_set(), rows, ..Statement::default() }
     }
 
-    pub(crate) const fn side(&self) -> usize {
+    pub const fn side(&self) -> usize {
         self.is_consumer as usize
     }
 
     /// The party on whose behalf the report was made.
-    pub(crate) fn own(&self) -> &Party {
+    pub fn own(&self) -> &Party {
         &self.parties[self.side()]
     }
 
     /// The party whose report would confirm it.
-    pub(crate) fn other(&self) -> &Party {
+    pub fn other(&self) -> &Party {
         &self.parties[1 - self.side()]
     }
 
     /// The UTC days of its claimed time.
-    pub(crate) fn days(&self) -> Days {
+    pub fn days(&self) -> Days {
         Days::between(self.from_ms, self.last_ms)
     }
 
     /// The UTC day with which it is judged.
-    pub(crate) fn day(&self) -> u64 {
+    pub fn day(&self) -> u64 {
         self.days().first
     }
 
@@ -259,7 +259,7 @@ impl Report {
     }
 
     /// Whether both have the same [`Self::id`].
-    pub(crate) fn has_id_of(&self, other: &Self) -> bool {
+    pub fn has_id_of(&self, other: &Self) -> bool {
         self.is_delivery == other.is_delivery
             && self.exchange.eq_ignore_ascii_case(&other.exchange)
             && (self.exchange == other.exchange || self.id() == other.id())
@@ -408,6 +408,6 @@ fn nonzero(number: u64) -> String {
     if number == 0 { String::new() } else { number.to_string() }
 }
 
-pub(crate) fn hex(digest: &[u8]) -> String {
+pub fn hex(digest: &[u8]) -> String {
     digest.try_into().map(|digest| Hash(digest).to_string()).unwrap_or_default()
 }

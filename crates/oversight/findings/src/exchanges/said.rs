@@ -1,8 +1,9 @@
 //! What a report has said about its use over time. A decision is about what it said then.
 
+use muniment_reader::statement::{Statement, folded_id};
+
 use super::days::{Days, margin_ms};
 use super::report::Report;
-use crate::statement::{Statement, folded_id};
 
 /// The values that identify a use and measure it, in one version of a report.
 #[derive(Clone, PartialEq, prost::Message)]

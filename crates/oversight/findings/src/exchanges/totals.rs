@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, Flag, UnixMillis, Verdict};
+use muniment_reader::Bureaus;
 use serde_json::{Map, Value, json};
 
 use super::exchange::{Exchange, Status};
@@ -13,10 +14,9 @@ use super::report::Report;
 use super::traffic::Traffic;
 use crate::figures::Figures;
 use crate::local_days::{ByQuarter, by_local_day, quarter_of};
-use crate::names::Bureaus;
-use crate::sum::summed;
+use crate::summed;
 
-pub(crate) const COUNTS: [&str; 13] = [
+pub const COUNTS: [&str; 13] = [
     "exchanges",
     "records",
     "missing",
@@ -106,7 +106,7 @@ summed!(AtTime { all, bureaus });
 
 /// The totals of a period.
 #[derive(Debug, Default)]
-pub(crate) struct Totals {
+pub struct Totals {
     pub(crate) all: Total,
     /// Pairs of which two bureaus submitted one side each.
     pub(crate) independent: usize,
@@ -140,7 +140,7 @@ summed!(Totals {
 });
 
 impl Totals {
-    pub(crate) fn add_report(&mut self, report: &Report) {
+    pub fn add_report(&mut self, report: &Report) {
         if report.own().accepts(report.submitter) {
             let (at, bureaus) = (UnixMillis(report.from_ms), [Some(report.submitter)]);
             self.change(at, &bureaus, [report.data_set(), report.parties[1].key()], |total, _| {
@@ -152,7 +152,7 @@ impl Totals {
     }
 
     /// Counts an exchange on the day of `at`.
-    pub(crate) fn add_exchange(&mut self, exchange: &Exchange, at: UnixMillis) {
+    pub fn add_exchange(&mut self, exchange: &Exchange, at: UnixMillis) {
         self.traffic.add(exchange, at);
 
         let status = exchange.status();

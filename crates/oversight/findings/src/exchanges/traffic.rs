@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, UnixMillis};
+use muniment_reader::Bureaus;
 use serde_json::{Value, json};
 
 use super::exchange::{Exchange, Status};
 use crate::figures::Table;
 use crate::local_days::{ByQuarter, by_local_day, quarter_of};
-use crate::names::Bureaus;
-use crate::sum::summed;
+use crate::summed;
 
 /// The bureaus that answer for the provider and for the consumer. `None` stands for a name without an owner.
 type Pair = [Option<u32>; 2];

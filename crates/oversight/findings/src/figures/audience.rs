@@ -2,11 +2,11 @@
 
 use muniment_core::BureauNumber;
 use muniment_core::v1::Role;
+use muniment_reader::Bureaus;
 use serde::Serialize;
 
 use super::states::Subject;
-use crate::names::Bureaus;
-use crate::read::Reader;
+use crate::read::Evaluator;
 
 /// The bureau that reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -30,7 +30,7 @@ impl Whose {
 }
 
 impl Audience {
-    pub(crate) fn of(caller: Option<BureauNumber>, bureaus: &Bureaus) -> Self {
+    pub fn of(caller: Option<BureauNumber>, bureaus: &Bureaus) -> Self {
         let bureau = caller.map(|caller| caller.0);
         let known = bureau.and_then(|number| bureaus.0.get(&number));
         let mut roles = known.into_iter().flat_map(|known| &known.state.roles);
@@ -57,7 +57,7 @@ impl Audience {
     }
 }
 
-impl Reader<'_> {
+impl Evaluator<'_> {
     pub(crate) fn audience(&self) -> Audience {
         Audience::of(self.source.caller(), &self.bureaus)
     }

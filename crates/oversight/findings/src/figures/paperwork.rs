@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use muniment_core::BureauNumber;
+use muniment_reader::Bureaus;
+use muniment_reader::words::delay;
 use serde_json::{Value, json};
 
 use super::{Section, Table, is_counted};
 use crate::finding::Finding;
-use crate::names::Bureaus;
-use crate::packed::packed;
-use crate::sum::{Sign, Sum, summed};
-use crate::words::delay;
+use crate::sum::{Sign, Sum};
+use crate::{packed, summed};
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Late {

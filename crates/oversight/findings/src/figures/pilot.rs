@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use crate::exchanges::{Exchange, Status, is_due};
 use crate::finding::{Finding, FindingType, State};
-use crate::sum::{Sign, Sum as _, summed};
+use crate::sum::{Sign, Sum as _};
+use crate::summed;
 
 const SERVED: &[FindingType] = &[FindingType::OutsideGrant, FindingType::OverQuota, FindingType::Withdrawn];
 const REFUSED: &[FindingType] = &[FindingType::Attempt];

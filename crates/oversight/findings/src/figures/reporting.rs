@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, UnixMillis};
+use muniment_reader::{Bureaus, DAY_MS};
 use serde_json::{Value, json};
 
 use super::{Section, Table};
-use crate::DAY_MS;
 use crate::exchanges::{Exchange, Report};
 use crate::finding::{Finding, FindingType};
-use crate::names::Bureaus;
-use crate::sum::summed;
+use crate::summed;
 use crate::view::{Remark, View, Voice};
 
 #[derive(Clone, Copy, Debug, Default)]

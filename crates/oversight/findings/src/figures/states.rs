@@ -3,25 +3,25 @@
 use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, UnixMillis};
+use muniment_reader::Bureaus;
+use muniment_reader::words::{MAY_BE_DECIDED, time};
 use serde_json::{Value, json};
 
 use super::{Audience, Table, Whose};
 use crate::finding::{Finding, FindingType, Reason, State};
-use crate::names::Bureaus;
-use crate::packed::packed;
-use crate::sum::{Sign, Sum, summed};
-use crate::words::{MAY_BE_DECIDED, time};
+use crate::sum::{Sign, Sum};
+use crate::{packed, summed};
 
 const CLEARING: [Reason; 3] = [Reason::Corrected, Reason::CoveredAfterwards, Reason::Dismissed];
 
 /// Whether totals of states include a finding. A flaw of form is no misuse, and one use counts once.
-pub(crate) fn is_counted(finding: &Finding) -> bool {
+pub fn is_counted(finding: &Finding) -> bool {
     finding.kind() != FindingType::Form && finding.duplicate.is_none()
 }
 
 /// What the findings of one row have in common.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Subject {
+pub struct Subject {
     /// The bureau concerned.
     pub(crate) bureau: Option<u32>,
     /// The bureau whose data was used, or else the one whose report lacks a matching half.

@@ -1,13 +1,13 @@
 //! A finding as JSON.
 
 use muniment_core::{BureauNumber, Verdict};
+use muniment_reader::Bureaus;
+use muniment_reader::words::flags;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::{Finding, LatePaperwork, Reason, ShownBy};
 use crate::follow_up::CaseMark;
-use crate::names::Bureaus;
-use crate::words::flags;
 
 #[derive(Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "the fields of a JSON object")]

@@ -2,11 +2,11 @@
 
 use muniment_core::follow_up::FindingType;
 use muniment_core::{Flag, Verdict};
+use muniment_reader::Bureaus;
+use muniment_reader::words::delay;
 
 use super::{Finding, LatePaperwork, Reason, ShownBy, State};
 use crate::follow_up::CaseMark;
-use crate::names::Bureaus;
-use crate::words::delay;
 
 impl Finding {
     /// The finding in one line, such as `outside-grant concerning bozhou, in hefei's record: open; no grant covers

@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::CaseGround;
-use muniment_core::v1::{self, CaseClosed, CaseOpened, Record};
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_core::v1::{CaseClosed, CaseOpened, Record};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
+use muniment_reader::Bureaus;
+use muniment_reader::words::time;
 use serde_json::{Value, json};
 
 use super::reply::{Reply, quoted};
-use crate::names::Bureaus;
-use crate::packed::packed;
-use crate::words::time;
+use crate::packed;
 
 /// How far a case has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
@@ -126,7 +126,7 @@ packed!(Closing { leaf, is_confidential, doubt, outcome, accepted_at, references
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct CaseMark {
     #[prost(uint64, tag = "1")]
-    pub(crate) leaf: u64,
+    pub leaf: u64,
     #[prost(enumeration = "CaseState", tag = "2")]
     state: i32,
     #[prost(enumeration = "v1::Result", tag = "3")]
@@ -210,7 +210,7 @@ impl Case {
     }
 
     /// Decides whether a case that awaits a reply is open or overdue.
-    pub(crate) fn check_deadline(&mut self, now: UnixMillis) {
+    pub fn check_deadline(&mut self, now: UnixMillis) {
         if let Some(ground) = self.ground.as_ref().filter(|_| self.awaits_reply()) {
             self.state = if ground.answer_by < now { CaseState::Overdue } else { CaseState::Open };
         }

@@ -3,10 +3,10 @@
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_reader::Bureaus;
 use serde_json::{Value, json};
 
-use crate::names::Bureaus;
-use crate::packed::packed;
+use crate::packed;
 
 /// A reply's record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl Replied {
 }
 
 impl Reply {
-    pub(crate) fn of(found: &LedgerRecord) -> Option<Self> {
+    pub fn of(found: &LedgerRecord) -> Option<Self> {
         let (LedgerRecord { leaf, stub, .. }, record) = (found, found.record.as_ref()?);
         let (note, target) = ReplyNote::of(*leaf, stub, record)?;
         Some(Self {
@@ -66,7 +66,7 @@ impl Reply {
         })
     }
 
-    pub(crate) fn named(&self) -> impl Iterator<Item = LeafIndex> {
+    pub fn named(&self) -> impl Iterator<Item = LeafIndex> {
         self.references.iter().copied().map(LeafIndex).filter(|it| *it != self.target).chain([self.target])
     }
 

@@ -7,12 +7,12 @@ use muniment_core::grant_index::{Demand, GrantIndex, Key, Limits, Order, Outline
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, UnixMillis};
+use muniment_reader::statement::Statement;
 use muniment_state_machine::state::entities::{Authorisation, AuthorisationVersion};
 use muniment_state_machine::state::period::Period;
 
 use super::History;
 use crate::context::Context;
-use crate::statement::Statement;
 
 /// The most parts of an index that one search looks at. That is enough for any 682 grants, and for any number unless
 /// they are made to defeat the index. A search that ends early can only leave a finding open.
@@ -21,7 +21,7 @@ const PARTS_MAX: usize = 2_048;
 #[derive(Hash)]
 enum Offer<'a> {
     /// That bureau may read the grant.
-    Reader(u32),
+    Evaluator(u32),
     DataSet(&'a str),
     Purpose(&'a str),
     AnyPurpose,
@@ -76,7 +76,7 @@ impl Sought<'_> {
         let data_set = Statement::of(self.used).unwrap_or_default().what;
 
         let mut keys = vec![any_of(&[Offer::DataSet(data_set)])];
-        keys.extend(self.reader.map(|reader| any_of(&[Offer::Reader(reader)])));
+        keys.extend(self.reader.map(|reader| any_of(&[Offer::Evaluator(reader)])));
         if let Some(Body::AccessExecuted(access)) = &self.used.body {
             if !access.purpose.is_empty() {
                 keys.push(any_of(&[Offer::Purpose(&access.purpose), Offer::AnyPurpose]));
@@ -95,7 +95,7 @@ impl Sought<'_> {
 /// All that any edition of a grant allows.
 fn outline(grant: &History, context: &Context) -> Outline {
     let readers = grant.parties(&context.owners.today).into_iter().flatten();
-    let mut keys = BTreeSet::from_iter(readers.map(|bureau| Key::of(&Offer::Reader(bureau.0))));
+    let mut keys = BTreeSet::from_iter(readers.map(|bureau| Key::of(&Offer::Evaluator(bureau.0))));
     keys.extend(grant.data_sets().map(|data_set| Key::of(&Offer::DataSet(data_set))));
 
     let mut limits = Limits::NONE;

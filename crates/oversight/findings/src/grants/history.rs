@@ -7,12 +7,12 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_reader::Parties;
 use muniment_state_machine::rules::Grant;
 use muniment_state_machine::state::entities::Authorisation;
 
 use crate::context::Context;
 use crate::editions::{Decision, Editions};
-use crate::names::Parties;
 
 /// A grant that the caller may read. Most are never compared with a use, so the rules' larger form of it is made only
 /// when that is needed.

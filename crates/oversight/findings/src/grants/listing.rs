@@ -3,25 +3,25 @@
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::{Kind, LeafIndex};
+use muniment_reader::reads::{of_kinds, scan_until};
+use muniment_reader::{Error, Result, Source, Spool, Spooled};
 use muniment_state_machine::state::entities::Authorisation;
 
 use super::applicants::Applicants;
 use super::{DECISIONS, History};
-use crate::read::{Reader, Source, of_kinds, scan_until};
-use crate::spool::Spool;
-use crate::spooled::Spooled;
+use crate::read::Evaluator;
 
 /// Visits the first `limit` grants at or after a leaf. Each comes with its state, unless that is withheld.
 ///
 /// # Errors
 /// That of `visit`, or if a call fails.
-pub async fn each_grant(
+pub async fn each_grant<E: From<Error>>(
     source: &dyn Source,
     from: LeafIndex,
     limit: usize,
-    mut visit: impl FnMut(&LedgerRecord, Option<&Authorisation>) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
-    let reader = Reader::open(source, source.now()).await?;
+    mut visit: impl FnMut(&LedgerRecord, Option<&Authorisation>) -> Result<(), E>,
+) -> Result<(), E> {
+    let reader = Evaluator::open(source, source.now()).await?;
 
     let mut listing = Listing::new(from, limit);
     scan_until(source, of_kinds(&DECISIONS), reader.basis.end, &mut |found| listing.add(found)).await?;
@@ -70,7 +70,7 @@ impl Listing {
         Self { from, limit, leaves: Vec::new(), records: Spool::new(), applicants, last_withheld: None }
     }
 
-    fn add(&mut self, found: &LedgerRecord) -> anyhow::Result<()> {
+    fn add(&mut self, found: &LedgerRecord) -> Result<()> {
         if found.stub.kind == Kind::SharingApplied.number() {
             self.applicants.add(found);
         } else if found.stub.kind == Kind::AuthorisationGranted.number() {

@@ -11,10 +11,10 @@ use muniment_core::v1::{LicenceUse, LicenceUsed, Record, Time};
 use muniment_core::{LeafIndex, Verdict};
 use muniment_proto::v1::check_access_request::Access;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, LicenceStatus};
+use muniment_reader::reads::CONCURRENCY;
+use muniment_reader::{Error, Parties, Result, Source};
 
 use super::LicenceKey;
-use crate::names::Parties;
-use crate::read::{CONCURRENCY, Source};
 
 /// All of a use on which L01 and L02 depend. The member is told nothing else.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -81,10 +81,10 @@ impl Checked {
 }
 
 /// Makes one call for each check. Those that the member cannot tell are left out.
-pub(super) async fn ask(source: &dyn Source, checks: Vec<Check>) -> anyhow::Result<BTreeMap<Check, Checked>> {
+pub(super) async fn ask(source: &dyn Source, checks: Vec<Check>) -> Result<BTreeMap<Check, Checked>> {
     let call = |check: Check| async move {
         let response = source.check(check.request()).await?;
-        anyhow::Ok(response.and_then(Checked::of).map(|checked| (check, checked)))
+        Ok::<_, Error>(response.and_then(Checked::of).map(|checked| (check, checked)))
     };
     let mut responses = stream::iter(checks).map(call).buffered(CONCURRENCY).boxed();
 

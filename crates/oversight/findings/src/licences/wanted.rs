@@ -6,13 +6,13 @@ use muniment_client::LedgerRecord;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Flag, LeafIndex};
+use muniment_reader::licence_records::decided_licence;
+use muniment_reader::reads::{is_permitted, of_kinds, scan_until};
+use muniment_reader::statement::Statement;
+use muniment_reader::{Corrections, Parties, Result, Source};
 
-use super::checks::{self, Check};
-use super::{LICENCE_DECISIONS, LicenceKey, Licences, decided_licence, flagged_use};
-use crate::corrections::Corrections;
-use crate::names::Parties;
-use crate::read::{Source, is_permitted, of_kinds, scan_until};
-use crate::statement::Statement;
+use super::checks::Check;
+use super::{LICENCE_DECISIONS, LicenceKey, Licences, checks, flagged_use};
 
 #[derive(Debug, Default)]
 pub(crate) struct WantedLicences {
@@ -50,7 +50,7 @@ impl WantedLicences {
         source: &dyn Source,
         parties: &Parties,
         end: Option<LeafIndex>,
-    ) -> anyhow::Result<Licences> {
+    ) -> Result<Licences> {
         let mut licences = Licences::default();
         for wanted in self.by_owner.values() {
             read_decisions(source, parties, wanted, end, &mut licences).await?;
@@ -73,7 +73,7 @@ async fn read_decisions(
     wanted: &BTreeSet<LicenceKey>,
     end: Option<LeafIndex>,
     licences: &mut Licences,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     let names_max = wanted.iter().map(|key| parties.names_of(&key.issuer).len()).max().unwrap_or(1);
 
     for keys in Vec::from_iter(wanted).chunks((VALUES_MAX / names_max).max(1)) {
@@ -100,11 +100,7 @@ async fn read_decisions(
     Ok(())
 }
 
-async fn mark_confidential(
-    source: &dyn Source,
-    parties: &Parties,
-    licences: &mut Licences,
-) -> anyhow::Result<()> {
+async fn mark_confidential(source: &dyn Source, parties: &Parties, licences: &mut Licences) -> Result<()> {
     if licences.readable.is_empty() {
         return Ok(());
     }

@@ -8,12 +8,13 @@ use std::ops::Range;
 
 use muniment_client::LedgerRecord;
 use muniment_core::{Kind, UnixMillis};
+use muniment_reader::Result;
+use muniment_reader::statement::Statement;
 
 use crate::context::Context;
 use crate::exchanges::{Claims, DaySet, Days, Exchange, Pairing, Report, Surroundings, Totals, Viewpoint};
 use crate::figures::Figures;
 use crate::finding::Finding;
-use crate::statement::Statement;
 use crate::view::View;
 
 /// The kinds that report an access, and those that report a delivery.
@@ -21,13 +22,13 @@ pub(super) const REPORTS: [&[Kind]; 2] =
     [&[Kind::AccessExecuted], &[Kind::DataDelivered, Kind::DeliveryAcknowledged]];
 
 /// A kind's position in [`REPORTS`]. `None` if it reports no exchange.
-pub(crate) fn sort_of_report(kind: u8) -> Option<usize> {
+pub fn sort_of_report(kind: u8) -> Option<usize> {
     let kind = Kind::from_number(kind)?;
     REPORTS.iter().position(|kinds| kinds.contains(&kind))
 }
 
 /// Receives the details of a period, in no particular order.
-pub(crate) trait Sink: Send {
+pub trait Sink: Send {
     /// Whether its basis also counts records of other kinds that have a finding. Only lists of findings do.
     fn counts_findings(&self) -> bool {
         false
@@ -42,25 +43,25 @@ pub(crate) trait Sink: Send {
     /// Any exchange that was paired, also outside the period.
     fn paired(&mut self, _: &Exchange) {}
 
-    fn exchange(&mut self, _: &Exchange) -> anyhow::Result<()> {
+    fn exchange(&mut self, _: &Exchange) -> Result<()> {
         Ok(())
     }
 
     /// A finding, with the kind and the values of its record.
-    fn finding(&mut self, _: &Finding, _: Kind, _: &Statement<'_>) -> anyhow::Result<()> {
+    fn finding(&mut self, _: &Finding, _: Kind, _: &Statement<'_>) -> Result<()> {
         Ok(())
     }
 }
 
 /// The counts of each part of a period, by its number since 1970.
-pub(crate) type Counted = BTreeMap<u64, (Totals, Figures)>;
+pub type Counted = BTreeMap<u64, (Totals, Figures)>;
 
 /// How a period is counted.
-pub(crate) struct Split {
+pub struct Split {
     /// The length of a part.
-    pub(crate) part_ms: u64,
+    pub part_ms: u64,
     /// What is known of the reports that the source leaves out.
-    pub(crate) left_out: Surroundings,
+    pub left_out: Surroundings,
 }
 
 struct Parts {
@@ -124,7 +125,7 @@ impl<'a> Collected<'a> {
         self.pairing.days_to_read(&self.judged)
     }
 
-    pub(super) fn add(&mut self, found: &LedgerRecord, view: &View, context: &Context) -> anyhow::Result<()> {
+    pub(super) fn add(&mut self, found: &LedgerRecord, view: &View, context: &Context) -> Result<()> {
         let Some(kind) = Kind::from_number(found.stub.kind) else { return Ok(()) };
         if self.period.contains(&found.stub.occurred_at) {
             self.count_record(found, kind, view);
@@ -191,7 +192,7 @@ impl<'a> Collected<'a> {
         viewpoint: &Viewpoint<'_>,
         context: &Context,
         due_by: UnixMillis,
-    ) -> anyhow::Result<Counted> {
+    ) -> Result<Counted> {
         let Self { period, sink, pairing, mut claims, mut parts, .. } = self;
         claims.complete(context)?;
 

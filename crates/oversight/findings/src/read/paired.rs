@@ -8,16 +8,14 @@ use std::sync::{Mutex, PoisonError};
 
 use muniment_client::LedgerRecord;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_reader::{DAY_MS, Result, Spool, Spooled, Visit};
 use prost::Message as _;
 
+use super::Evaluator;
 use super::period::start_of;
 use super::same_id::WantedIds;
-use super::{Reader, Visit};
-use crate::DAY_MS;
 use crate::exchanges::{Claims, Days, Exchange, Pairing, Report, Status, Viewpoint};
 use crate::finding::{Finding, Key, Reason};
-use crate::spool::Spool;
-use crate::spooled::Spooled;
 use crate::view::{Remark, View};
 
 /// What pairing has found out about some reports.
@@ -75,16 +73,13 @@ impl View {
     }
 }
 
-impl Reader<'_> {
+impl Evaluator<'_> {
     /// As [`Self::prepare`], and pairs the reports that are [in question](View::is_in_question). Members see their
     /// exchange IDs.
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn prepare_paired(
-        &mut self,
-        records: impl Fn(Visit<'_>) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+    pub async fn prepare_paired(&mut self, records: impl Fn(Visit<'_>) -> Result<()>) -> Result<()> {
         self.paired = Paired::default();
         self.prepare(&records).await?;
 
@@ -102,7 +97,7 @@ impl Reader<'_> {
 
         // The index lacks corrected IDs and unusual spellings. A decision about such a report must still count.
         let since = start_of(Days::one(earliest.0 / DAY_MS).window(true));
-        let wider = Box::pin(Reader::of_submitter(self.source, since, self.citizens_bureau())).await?;
+        let wider = Box::pin(Evaluator::of_submitter(self.source, since, self.citizens_bureau())).await?;
         let decided: BTreeSet<_> = wider.context.follow_up.decided_since(since).collect();
 
         if !decided.is_empty() || wider.corrected_to(&wanted.ids).next().is_some() {
@@ -114,10 +109,10 @@ impl Reader<'_> {
     /// Pairs the wanted records with the reports that the index finds, and with those among some further leaves.
     async fn pair_wanted(
         &self,
-        records: &impl Fn(Visit<'_>) -> anyhow::Result<()>,
+        records: &impl Fn(Visit<'_>) -> Result<()>,
         wanted: &Wanted,
         further: BTreeSet<LeafIndex>,
-    ) -> anyhow::Result<Paired> {
+    ) -> Result<Paired> {
         let mut reports = Reports::new();
         let mut leaves = BTreeSet::new();
         records(&mut |found| {
@@ -136,7 +131,8 @@ impl Reader<'_> {
         }
 
         // The other side may have reported, and been answered, before the first day that this reader knows.
-        let mut reader = Box::pin(Reader::of_submitter(self.source, reports.since, citizens_bureau)).await?;
+        let mut reader =
+            Box::pin(Evaluator::of_submitter(self.source, reports.since, citizens_bureau)).await?;
         Box::pin(reader.pair(reports, &leaves)).await
     }
 
@@ -150,7 +146,7 @@ impl Reader<'_> {
         self.paired.other_halves.get(&leaf).copied()
     }
 
-    async fn pair(&mut self, reports: Reports, wanted: &BTreeSet<LeafIndex>) -> anyhow::Result<Paired> {
+    async fn pair(&mut self, reports: Reports, wanted: &BTreeSet<LeafIndex>) -> Result<Paired> {
         let spool = Mutex::new(reports.spool);
         let each = |visit: Visit<'_>| {
             let mut spool = spool.lock().unwrap_or_else(PoisonError::into_inner);
@@ -211,7 +207,7 @@ impl Reports {
         Self { spool: Spool::new(), count: 0, since: UnixMillis(u64::MAX) }
     }
 
-    fn add(&mut self, found: &LedgerRecord) -> anyhow::Result<()> {
+    fn add(&mut self, found: &LedgerRecord) -> Result<()> {
         self.count += 1;
         self.since = self.since.min(found.stub.accepted_at);
         self.spool.push(found.leaf, &found.into())

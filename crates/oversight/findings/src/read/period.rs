@@ -6,14 +6,15 @@ use std::ops::Range;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex, UnixMillis};
+use muniment_reader::reads::{days, get_each, of_kinds, scan_until};
+use muniment_reader::statement::Statement;
+use muniment_reader::{DAY_MS, Result, Source};
 
 use super::collected::{Collected, Counted, REPORTS, Sink, Split, sort_of_report};
-use super::{Deferred, Reader, Source, of_kinds, scan_until};
-use crate::DAY_MS;
+use super::{Deferred, Evaluator};
 use crate::context::Context;
 use crate::exchanges::{DaySet, Days, SPAN_DAYS_MAX, Surroundings, Totals, Viewpoint, Withheld};
 use crate::figures::Figures;
-use crate::statement::Statement;
 
 /// A correction of one of these can give the use of a licence a finding that it had no flag for.
 const OF_LICENCE_USE: [&str; 4] = ["authorisation", "issuer", "relying", "occurred_at"];
@@ -30,7 +31,7 @@ struct Progress<'a> {
 
 impl Progress<'_> {
     /// Adds a record, unless it was added before.
-    fn add(&mut self, found: &LedgerRecord, context: &mut Context) -> anyhow::Result<()> {
+    fn add(&mut self, found: &LedgerRecord, context: &mut Context) -> Result<()> {
         let first_day = Days::one(found.stub.occurred_at.0 / DAY_MS);
         let stated = found.record.as_ref().map_or(first_day, Days::of_record);
 
@@ -59,9 +60,9 @@ fn is_followed_up(found: &LedgerRecord, context: &Context) -> bool {
         || context.follow_up.cases_about(found.leaf).next().is_some()
 }
 
-impl<'a> Reader<'a> {
+impl<'a> Evaluator<'a> {
     /// A reader for periods of claimed time. A correction can move a record of any age into one.
-    pub(crate) async fn for_periods(source: &'a dyn Source) -> anyhow::Result<Self> {
+    pub async fn for_periods(source: &'a dyn Source) -> Result<Self> {
         Self::open(source, UnixMillis(0)).await
     }
 
@@ -71,19 +72,19 @@ impl<'a> Reader<'a> {
         period: &Range<UnixMillis>,
         kinds: &[Kind],
         sink: &mut dyn Sink,
-    ) -> anyhow::Result<(Totals, Figures)> {
+    ) -> Result<(Totals, Figures)> {
         let whole = Split { part_ms: u64::MAX, left_out: Surroundings::default() };
         Ok(self.split_period(period, kinds, sink, whole).await?.remove(&0).unwrap_or_default())
     }
 
     /// As [`Self::period`], with the counts of each part.
-    pub(crate) async fn split_period(
+    pub async fn split_period(
         &mut self,
         period: &Range<UnixMillis>,
         kinds: &[Kind],
         sink: &mut dyn Sink,
         split: Split,
-    ) -> anyhow::Result<Counted> {
+    ) -> Result<Counted> {
         // A copy that may be behind cannot show that a half has not arrived since its last record.
         let due_by =
             if self.source.may_be_stale() { self.last_acceptance().await?.min(self.now) } else { self.now };
@@ -116,7 +117,7 @@ impl<'a> Reader<'a> {
         days: Days,
         wanted: &[Kind],
         progress: &mut Progress<'_>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let all = Kind::TABLE.iter().map(|row| row.kind);
         let others = all.filter(|kind| kind.is_submitted() && sort_of_report(kind.number()).is_none());
         let (whole, flagged): (Vec<_>, Vec<_>) = others.partition(|kind| wanted.contains(kind));
@@ -130,7 +131,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Adds reports until those of the period's days can be judged.
-    async fn read_reports(&mut self, period: Days, progress: &mut Progress<'_>) -> anyhow::Result<()> {
+    async fn read_reports(&mut self, period: Days, progress: &mut Progress<'_>) -> Result<()> {
         let mut leaves = self.questioned_since(start_of(period.window(true)));
 
         loop {
@@ -151,17 +152,13 @@ impl<'a> Reader<'a> {
         }
     }
 
-    async fn add_matches(&mut self, question: Question, progress: &mut Progress<'_>) -> anyhow::Result<()> {
+    async fn add_matches(&mut self, question: Question, progress: &mut Progress<'_>) -> Result<()> {
         let mut add = |found: &LedgerRecord| progress.add(found, &mut self.context);
         scan_until(self.source, question, self.basis.end, &mut add).await.map(drop)
     }
 
     /// Adds the reports and uses among some leaves, which a correction or a case may have brought into the period.
-    async fn add_leaves(
-        &mut self,
-        leaves: &BTreeSet<LeafIndex>,
-        progress: &mut Progress<'_>,
-    ) -> anyhow::Result<()> {
+    async fn add_leaves(&mut self, leaves: &BTreeSet<LeafIndex>, progress: &mut Progress<'_>) -> Result<()> {
         let unread = Box::pin(self.with_first_reports(leaves - &progress.followed_up)).await?;
 
         let mut add = |found: &LedgerRecord| {
@@ -171,7 +168,7 @@ impl<'a> Reader<'a> {
             }
             Ok(())
         };
-        Self::get_each(self.source, unread, &mut add).await
+        get_each(self.source, unread, &mut add).await
     }
 
     /// The leaves that may have got a finding without having a flag, at or after a time.
@@ -193,10 +190,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Adds the first reports of the retries among some leaves. A corrected time of a retry moves that report.
-    async fn with_first_reports(
-        &self,
-        mut leaves: BTreeSet<LeafIndex>,
-    ) -> anyhow::Result<BTreeSet<LeafIndex>> {
+    async fn with_first_reports(&self, mut leaves: BTreeSet<LeafIndex>) -> Result<BTreeSet<LeafIndex>> {
         let corrections = &self.context.corrections;
         let among = corrections.reports().filter(|report| leaves.contains(&report.leaf));
         let stated_days: BTreeSet<_> =
@@ -221,7 +215,7 @@ impl<'a> Reader<'a> {
         (kind, submitter): (u8, u32),
         withheld: &mut Withheld,
         scanned: &[DaySet; 2],
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let Some(sort) = sort_of_report(kind) else { return Ok(()) };
         let of_bureau =
             Question { kinds: vec![kind.into()], submitters: vec![submitter], ..Question::default() };
@@ -253,7 +247,7 @@ impl<'a> Reader<'a> {
     }
 
     /// When the ledger accepted the last record that this reader can see.
-    async fn last_acceptance(&self) -> anyhow::Result<UnixMillis> {
+    async fn last_acceptance(&self) -> Result<UnixMillis> {
         if let Some(LeafIndex(end @ 1..)) = self.basis.end {
             return Ok(self.source.get(LeafIndex(end - 1)).await?.stub.accepted_at);
         }
@@ -278,7 +272,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-pub(crate) fn on_days(days: Days, kinds: &[Kind]) -> Question {
+pub fn on_days(days: Days, kinds: &[Kind]) -> Question {
     Question { occurred: as_period(days), ..of_kinds(kinds) }
 }
 
@@ -288,10 +282,4 @@ pub(super) const fn start_of(days: Days) -> UnixMillis {
 
 fn as_period(whole: Days) -> Option<Period> {
     days(start_of(whole).0, (whole.last + 1).saturating_mul(DAY_MS))
-}
-
-/// The whole UTC days that cover a time range. `None` means all time.
-pub(crate) fn days(from_ms: u64, until_ms: u64) -> Option<Period> {
-    let to_ms = until_ms.checked_next_multiple_of(DAY_MS).unwrap_or(0);
-    Some(Period { from_ms: from_ms - from_ms % DAY_MS, to_ms }).filter(|days| *days != Period::default())
 }

@@ -8,26 +8,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Question;
 use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict};
+use muniment_reader::corrections::copies::{Copies, content};
+use muniment_reader::reads::get_present;
+use muniment_reader::{Result, flagged_among};
 
-use super::Reader;
-use super::corrections::get_present;
-use super::flagged::flagged_among;
+use super::Evaluator;
 use super::same_id::WantedIds;
-use crate::corrections::copies::{Copies, content};
+use crate::RequestError;
 
-impl Reader<'_> {
+impl Evaluator<'_> {
     /// The copies of a report that share a case or a reply with it, as far as its view has needed them.
     pub fn linked_copies(&self, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
         self.context.follow_up.linked_with(leaf)
     }
 
     /// The records that a case names, and the first reports of the retries among them. They ascend.
-    pub(crate) async fn records_of_case(&mut self, case: LeafIndex) -> anyhow::Result<Vec<LedgerRecord>> {
+    pub(crate) async fn records_of_case(
+        &mut self,
+        case: LeafIndex,
+    ) -> Result<Vec<LedgerRecord>, RequestError> {
         Box::pin(self.link_leaves(self.case(case)?.about.clone())).await?;
-        self.get_all(self.case(case)?.about.clone()).await
+        Ok(self.get_all(self.case(case)?.about.clone()).await?)
     }
 
-    pub(super) async fn link_flagged_retries(&mut self) -> anyhow::Result<()> {
+    pub(super) async fn link_flagged_retries(&mut self) -> Result<()> {
         let named = self.context.follow_up.named();
         if named.is_empty() {
             return Ok(());
@@ -46,12 +50,12 @@ impl Reader<'_> {
     }
 
     /// Links the retries in the cases that were opened at or after `since`. It takes a call for each of their leaves.
-    pub(super) async fn link_cases(&mut self, since: UnixMillis) -> anyhow::Result<()> {
+    pub(super) async fn link_cases(&mut self, since: UnixMillis) -> Result<()> {
         let leaves = self.context.follow_up.opened_since(since).collect();
         self.link_leaves(leaves).await
     }
 
-    async fn link_leaves(&mut self, mut leaves: BTreeSet<LeafIndex>) -> anyhow::Result<()> {
+    async fn link_leaves(&mut self, mut leaves: BTreeSet<LeafIndex>) -> Result<()> {
         leaves.retain(|leaf| self.compared.insert(*leaf));
 
         let mut ids = WantedIds::default();
@@ -65,7 +69,7 @@ impl Reader<'_> {
     }
 
     /// Links the named retries that have some exchange IDs.
-    pub(super) async fn link_retries(&mut self, ids: &WantedIds) -> anyhow::Result<()> {
+    pub(super) async fn link_retries(&mut self, ids: &WantedIds) -> Result<()> {
         let mut first_reports = BTreeMap::new();
         let mut links = Vec::new();
         let mut forgotten = Copies::default();

@@ -6,14 +6,15 @@ use std::collections::BTreeSet;
 
 use muniment_client::LedgerRecord;
 use muniment_core::{BureauNumber, UnixMillis};
+use muniment_reader::Result;
+use muniment_reader::reads::get_present;
 
-use super::Reader;
-use super::corrections::get_present;
+use super::Evaluator;
 use super::same_id::WantedIds;
-use crate::corrections::reused_ids::ReusedIds;
+use crate::reused_ids::ReusedIds;
 
-impl Reader<'_> {
-    pub(super) async fn read_reused_ids(&mut self, bureaus: BTreeSet<BureauNumber>) -> anyhow::Result<()> {
+impl Evaluator<'_> {
+    pub(super) async fn read_reused_ids(&mut self, bureaus: BTreeSet<BureauNumber>) -> Result<()> {
         let is_for_citizen = !self.corrections.submitters.is_empty();
         if bureaus.is_empty() || is_for_citizen {
             return Ok(());
@@ -40,7 +41,7 @@ impl Reader<'_> {
     }
 
     /// The old and new IDs of the reports whose ID a bureau has corrected. It takes a call for each report.
-    async fn corrected_ids(&mut self, bureau: BureauNumber) -> anyhow::Result<WantedIds> {
+    async fn corrected_ids(&mut self, bureau: BureauNumber) -> Result<WantedIds> {
         let own = self.context.corrections.all().filter(|(_, correction)| correction.submitter == bureau);
         let of_ids = own.filter(|(_, correction)| correction.name() == "exchange");
         let targets = of_ids.map(|(target, _)| target).collect();

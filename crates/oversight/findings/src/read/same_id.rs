@@ -6,10 +6,12 @@ use muniment_client::LedgerRecord;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Question;
 use muniment_core::{Kind, LeafIndex};
+use muniment_reader::corrections::{Correction, spelled};
+use muniment_reader::reads::{get_each, is_permitted, of_kinds, scan_until};
+use muniment_reader::statement::{Statement, folded_id};
+use muniment_reader::{Result, Visit};
 
-use super::{Reader, Visit, is_permitted, of_kinds, scan_until};
-use crate::corrections::{Correction, spelled};
-use crate::statement::{Statement, folded_id};
+use super::Evaluator;
 
 const REPORTS: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::DeliveryAcknowledged];
 
@@ -48,13 +50,13 @@ impl WantedIds {
     }
 }
 
-impl Reader<'_> {
+impl Evaluator<'_> {
     /// Visits the other reports that have shared a report's exchange ID, as far as the caller may search for them. They
     /// need not belong to the same exchange.
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn other_reports(&self, found: &LedgerRecord, visit: Visit<'_>) -> anyhow::Result<()> {
+    pub async fn other_reports(&self, found: &LedgerRecord, visit: Visit<'_>) -> Result<()> {
         let mut ids = WantedIds::default();
         self.want_id_of(found, &mut ids);
 
@@ -62,11 +64,7 @@ impl Reader<'_> {
     }
 
     /// Visits the reports that state the exchange ID of one of these records. Those include all their copies.
-    pub(crate) async fn reports_stating_ids_of(
-        &self,
-        records: &[LedgerRecord],
-        visit: Visit<'_>,
-    ) -> anyhow::Result<()> {
+    pub async fn reports_stating_ids_of(&self, records: &[LedgerRecord], visit: Visit<'_>) -> Result<()> {
         let statements = records.iter().filter_map(|found| Statement::of(found.record.as_ref()?));
 
         let mut ids = WantedIds::default();
@@ -131,7 +129,7 @@ impl Reader<'_> {
         mut further: BTreeSet<LeafIndex>,
         mut known: BTreeSet<LeafIndex>,
         visit: Visit<'_>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let mut visit_new = |found: &LedgerRecord| {
             let has_id = self.ids_of(found).iter().any(|id| ids.has(id));
             if has_id && known.insert(found.leaf) { visit(found) } else { Ok(()) }
@@ -140,10 +138,10 @@ impl Reader<'_> {
         self.scan_ids(ids, &mut visit_new).await?;
 
         further.extend(self.corrected_to(ids));
-        Self::get_each(self.source, further, &mut visit_new).await
+        get_each(self.source, further, &mut visit_new).await
     }
 
-    async fn scan_ids(&self, ids: &WantedIds, visit: Visit<'_>) -> anyhow::Result<()> {
+    async fn scan_ids(&self, ids: &WantedIds, visit: Visit<'_>) -> Result<()> {
         for (scope, spellings) in &ids.0 {
             for batch in Vec::from_iter(spellings.clone()).chunks(VALUES_MAX) {
                 let question = scope.question(batch);
@@ -165,7 +163,7 @@ fn new_id(correction: &Correction) -> Option<String> {
 }
 
 /// The spellings of an ID that the other side may have used.
-pub(crate) fn spellings(id: &str) -> [String; 3] {
+pub fn spellings(id: &str) -> [String; 3] {
     [folded_id(id), in_capitals(id), id.to_owned()]
 }
 

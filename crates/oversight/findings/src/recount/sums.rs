@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::LeafIndex;
-
-use crate::statement::Speaker;
+use muniment_reader::statement::Speaker;
 
 /// A submitter, and its side.
 pub(crate) type Account = (u32, Speaker);

@@ -1,12 +1,10 @@
-//! The list of cases, from a store or from the ledger.
+//! The list of cases.
 
-use anyhow::ensure;
 use muniment_core::UnixMillis;
+use muniment_reader::{Basis, Bureaus, Result, Source};
 
 use crate::follow_up::Case;
-use crate::names::Bureaus;
-use crate::read::{Basis, Reader, Source};
-use crate::store::{Store, StoredCases, from_store};
+use crate::read::Evaluator;
 
 /// The cases that the caller may read.
 #[derive(Debug)]
@@ -22,25 +20,14 @@ pub struct Cases {
 }
 
 impl Cases {
-    /// Reads all cases. The caller's own replies and cases are never missing, even if its store is behind.
+    /// Reads all cases.
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn read(source: &dyn Source) -> anyhow::Result<Self> {
-        if let Some(stored) = from_store(source, |store| Self::stored(store, source.now())) {
-            return Ok(stored);
-        }
-
-        let mut reader = Box::pin(Reader::open(source, UnixMillis(0))).await?;
+    pub async fn read(source: &dyn Source) -> Result<Self> {
+        let mut reader = Box::pin(Evaluator::open(source, UnixMillis(0))).await?;
         let list = Box::pin(reader.judged_cases(|_| true)).await?;
         let has_withheld = reader.has_withheld_cases();
         Ok(Self { list, has_withheld, bureaus: reader.bureaus, basis: reader.basis })
-    }
-
-    fn stored(store: &Store, now: UnixMillis) -> anyhow::Result<Self> {
-        ensure!(store.lag().own_records_behind == 0, "the store does not have your latest records yet");
-
-        let StoredCases { cases, has_withheld } = store.all_cases(now)?;
-        Ok(Self { list: cases, has_withheld, bureaus: store.bureaus.clone(), basis: store.basis([0; 2]) })
     }
 }

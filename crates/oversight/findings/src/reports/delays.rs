@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::sum::summed;
+use crate::summed;
 
 /// How often each delay occurred, in milliseconds.
 #[derive(Default)]

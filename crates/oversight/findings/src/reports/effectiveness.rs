@@ -7,6 +7,8 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, Judged, Kind, LeafIndex, Nature, UnixMillis, v1};
 use muniment_io::utc;
+use muniment_reader::words::meaning;
+use muniment_reader::{Basis, Bureaus, Result, Source};
 use serde_json::{Map, Value, json};
 
 use super::cannot_tell;
@@ -14,12 +16,9 @@ use super::delays::Delays;
 use crate::exchanges::{By, Status, Totals, hex};
 use crate::figures::{Audience, Figures, Section, States, Subject, Table, Whose};
 use crate::finding::State;
-use crate::names::Bureaus;
-use crate::read::{Basis, Reader, Sink, Source};
-use crate::store::{Store, from_store};
-use crate::sum::summed;
+use crate::read::{Evaluator, Sink};
+use crate::summed;
 use crate::view::{View, Voice};
-use crate::words::meaning;
 
 /// The default number of terminals from which a certificate counts as shared.
 pub const TERMINALS: u16 = 3;
@@ -28,9 +27,9 @@ pub const TERMINALS: u16 = 3;
 const ONLY_FOR_PROGRAMS: [&str; 3] = ["two_sided_percent", "flagged_refused", "flagged_served"];
 
 #[derive(Default)]
-pub(crate) struct Tally {
-    records: usize,
-    withheld: usize,
+pub struct Tally {
+    pub records: usize,
+    pub withheld: usize,
     flagged: usize,
     /// How often each flag was raised, and in how many records it was judged.
     flags: BTreeMap<Flag, [usize; 2]>,
@@ -77,6 +76,12 @@ impl Sink for Tally {
 }
 
 impl Tally {
+    /// Adds the counts that the other reports share.
+    #[must_use]
+    pub fn with(self, totals: Totals, figures: Figures) -> Self {
+        Self { totals, figures, ..self }
+    }
+
     fn shared(&self, min_terminals: u16) -> impl Iterator<Item = (&String, &BTreeMap<String, LeafIndex>)> {
         self.terminals.iter().filter(move |(_, terminals)| terminals.len() >= min_terminals.into())
     }
@@ -175,16 +180,8 @@ impl Effectiveness {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn read(
-        source: &dyn Source,
-        periods: [Range<UnixMillis>; 2],
-        terminals: u16,
-    ) -> anyhow::Result<Self> {
-        if let Some(stored) = from_store(source, |store| Self::stored(store, periods.clone(), terminals)) {
-            return Ok(stored);
-        }
-
-        let mut reader = Reader::for_periods(source).await?;
+    pub async fn read(source: &dyn Source, periods: [Range<UnixMillis>; 2], terminals: u16) -> Result<Self> {
+        let mut reader = Evaluator::for_periods(source).await?;
         let kinds: Vec<Kind> = Kind::TABLE.iter().map(|row| row.kind).collect();
         let mut tallies = [Tally::default(), Tally::default()];
         for (tally, period) in tallies.iter_mut().zip(&periods) {
@@ -192,20 +189,20 @@ impl Effectiveness {
         }
 
         let audience = reader.audience();
-        Ok(Self { periods, tallies, terminals, bureaus: reader.bureaus, audience, basis: reader.basis })
+        Ok(Self::new(periods, tallies, terminals, reader.bureaus, audience, reader.basis))
     }
 
-    fn stored(store: &Store, periods: [Range<UnixMillis>; 2], terminals: u16) -> anyhow::Result<Self> {
-        let tally = |period| {
-            let parts = store.parts(period)?;
-            anyhow::Ok(Tally { totals: parts.totals()?, figures: parts.figures()?, ..parts.tally()? })
-        };
-        let before = tally(&periods[0])?;
-        let after = tally(&periods[1])?;
-
-        let basis = store.basis([before.records + after.records, before.withheld + after.withheld]);
-        let bureaus = store.bureaus.clone();
-        Ok(Self { periods, tallies: [before, after], terminals, bureaus, audience: store.audience, basis })
+    /// The comparison of two periods that are counted already.
+    #[must_use]
+    pub const fn new(
+        periods: [Range<UnixMillis>; 2],
+        tallies: [Tally; 2],
+        terminals: u16,
+        bureaus: Bureaus,
+        audience: Audience,
+        basis: Basis,
+    ) -> Self {
+        Self { periods, tallies, terminals, bureaus, audience, basis }
     }
 
     /// What it covers.

@@ -6,7 +6,7 @@ mod lister;
 mod order;
 mod selection;
 mod since;
-mod stored;
+
 mod table;
 
 use std::cell::RefCell;
@@ -15,22 +15,22 @@ use std::ops::Range;
 
 use muniment_client::LedgerRecord;
 use muniment_core::UnixMillis;
+use muniment_reader::{Basis, Bureaus, Error, Result, Source, Spool};
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 
 pub use self::entry::Entry;
 use self::inbox::AwaitingRows;
 pub use self::inbox::Inbox;
-use self::lister::Lister;
+pub use self::lister::Lister;
 pub use self::selection::Selection;
+pub use self::since::accepted_to_arise_in;
 pub(crate) use self::since::{arose_in, earliest_claimed};
 use self::table::SharedLine;
+pub use self::table::shared_line;
 use super::Array;
 use crate::figures::{Audience, Figures, Span, States};
-use crate::names::Bureaus;
-use crate::read::{Basis, Reader, Source};
-use crate::spool::Spool;
-use crate::store::{from_current_store, from_store};
+use crate::read::Evaluator;
 
 /// The numbers by which a list is sorted, the most significant first.
 type SortKey = [u64; 4];
@@ -88,39 +88,33 @@ impl Findings {
         period: &Range<UnixMillis>,
         selection: &Selection,
         count: usize,
-    ) -> anyhow::Result<Self> {
-        if let Some(stored) =
-            from_store(source, |store| Self::stored_of_period(store, period, selection, count))
-        {
-            return stored.shortened(count);
-        }
-
-        let mut reader = Reader::for_periods(source).await?;
+    ) -> Result<Self> {
+        let mut reader = Evaluator::for_periods(source).await?;
         Self::read(&mut reader, period, None, selection).await?.shortened(count)
     }
 
     /// The findings that arose in a period of the ledger's time, whatever time their records claim. The
-    /// reader must have been opened for all time. A store is used only if it is current.
+    /// reader must have been opened for all time.
     ///
     /// # Errors
     /// If a call fails.
     pub async fn of_acceptance(
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
-    ) -> anyhow::Result<Self> {
-        let read = |store: &_| Self::stored_of_acceptance(store, accepted, selection, Shown::All);
-        if let Some(stored) = from_current_store(reader.source, read) {
-            return Ok(stored);
+    ) -> Result<Self> {
+        if let Some(known) = reader.known.and_then(|known| known.findings_of_acceptance(accepted, selection))
+        {
+            return Ok(known);
         }
         Self::read_accepted(reader, accepted, selection).await
     }
 
     async fn read_accepted(
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self> {
         // What has returned to the caller is counted even in another bureau's inbox.
         let deciders = selection.inbox_of.into_iter().chain(reader.source.caller()).collect();
         let start = earliest_claimed(reader, accepted.start, deciders).await?;
@@ -131,10 +125,10 @@ impl Findings {
     /// The findings in some records, which must ascend, with those that only the other half shows. The mark
     /// that a corrected time leaves on another day is not among them.
     pub(crate) async fn of_records(
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         records: &[LedgerRecord],
         selection: &Selection,
-    ) -> anyhow::Result<Vec<Entry>> {
+    ) -> Result<Vec<Entry>> {
         if let Some(first) = records.first() {
             reader.fetch_targets(first.stub.accepted_at).await?;
         }
@@ -150,15 +144,13 @@ impl Findings {
         };
         let claimed = UnixMillis(*first_ms)..UnixMillis(last_ms + 1);
 
-        let found = match from_current_store(reader.source, |store| {
-            Self::stored_at(store, &claimed, &positions, selection)
-        }) {
-            Some(stored) => stored,
+        let found = match reader.known.and_then(|known| known.findings_at(&claimed, &positions, selection)) {
+            Some(known) => known,
             None => Self::read(reader, &claimed, None, selection).await?,
         };
 
         let mut entries = Vec::new();
-        found.each(|entry| {
+        found.each::<Error>(|entry| {
             let is_named = records.binary_search_by_key(&entry.finding.leaf, |found| found.leaf.0).is_ok();
             if is_named && !entry.finding.is_moved {
                 entries.push(entry);
@@ -170,11 +162,11 @@ impl Findings {
 
     /// The findings whose claimed time begins in `claimed`.
     async fn read(
-        reader: &mut Reader<'_>,
+        reader: &mut Evaluator<'_>,
         claimed: &Range<UnixMillis>,
         accepted: Option<&Range<UnixMillis>>,
         selection: &Selection,
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self> {
         let mut lister = Lister::new(selection, accepted, reader.audience());
         let (_, figures) = Box::pin(reader.period(claimed, &[], &mut lister)).await?;
 
@@ -191,7 +183,7 @@ impl Findings {
     ///
     /// # Errors
     /// The first error of `visit`, or of the temporary file.
-    pub fn each(&self, visit: impl FnMut(Entry) -> anyhow::Result<()>) -> anyhow::Result<()> {
+    pub fn each<E: From<Error>>(&self, visit: impl FnMut(Entry) -> Result<(), E>) -> Result<(), E> {
         self.listed.borrow_mut().each(visit)
     }
 

@@ -1,22 +1,17 @@
 //! The exchanges of a period, each with its two halves.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::ops::Range;
 
-use anyhow::ensure;
 use muniment_core::UnixMillis;
+use muniment_reader::{Basis, Bureaus, Error, Result, Source, Spool};
 use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 
 use super::{Array, Element, cannot_tell};
-use crate::exchanges::{By, Exchange, Line, Report, Status, Totals};
+use crate::exchanges::{By, Exchange, Line, Status, Totals};
 use crate::figures::{Audience, Figures, Section, Table};
-use crate::names::Bureaus;
-use crate::packed::Packed as _;
-use crate::read::{Basis, Reader, Sink, Source};
-use crate::spool::Spool;
-use crate::store::{Group, Item, Store, Summary, from_store};
+use crate::read::{Evaluator, Sink};
 
 /// Which exchanges are listed. The totals cover all.
 #[derive(Clone, Copy, Debug)]
@@ -41,51 +36,49 @@ pub struct Reconciliation {
     listed: RefCell<Spool<(u64, u64), Exchange>>,
 }
 
-struct Lister<'a> {
+pub struct ExchangeLister<'a> {
     wanted: Listed<'a>,
     bureau: Option<u32>,
     spool: Spool<(u64, u64), Exchange>,
 }
 
-impl<'a> Lister<'a> {
-    fn new(wanted: Listed<'a>, bureaus: &Bureaus) -> anyhow::Result<Self> {
+impl<'a> ExchangeLister<'a> {
+    pub fn new(wanted: Listed<'a>, bureaus: &Bureaus) -> Result<Self> {
         let bureau = wanted.involving.map(|name| bureaus.find(name)).transpose()?;
         Ok(Self { wanted, bureau: bureau.map(|bureau| bureau.0), spool: Spool::new() })
     }
 
-    fn is_listed(&self, exchange: &Exchange) -> bool {
+    pub fn is_listed(&self, exchange: &Exchange) -> bool {
         self.wanted.count > 0
             && (self.wanted.matched || exchange.is_notable())
             && (self.bureau.is_none() || exchange.bureaus().contains(&self.bureau))
     }
 
-    fn finish(self) -> anyhow::Result<RefCell<Spool<(u64, u64), Exchange>>> {
-        Ok(self.spool.latest(self.wanted.count, Exchange::status, sort_key)?.into())
+    /// The reconciliation that lists these exchanges.
+    pub fn finish(
+        self,
+        basis: Basis,
+        bureaus: Bureaus,
+        audience: Audience,
+        figures: Figures,
+        totals: Totals,
+    ) -> Result<Reconciliation> {
+        let listed = self.spool.latest(self.wanted.count, Exchange::status, Exchange::sort_key)?.into();
+        Ok(Reconciliation { basis, bureaus, audience, figures, totals, listed })
     }
 }
 
-impl Sink for Lister<'_> {
-    fn exchange(&mut self, exchange: &Exchange) -> anyhow::Result<()> {
-        if self.is_listed(exchange) { self.spool.push(sort_key(exchange), exchange) } else { Ok(()) }
+impl Sink for ExchangeLister<'_> {
+    fn exchange(&mut self, exchange: &Exchange) -> Result<()> {
+        if self.is_listed(exchange) { self.spool.push(exchange.sort_key(), exchange) } else { Ok(()) }
     }
 }
 
-impl Item for Exchange {
-    fn summary(&self) -> Summary {
-        Summary::of_one((self.counted_at().0, self.first().leaf), sort_key(self))
+impl Exchange {
+    /// Its place in a list: its start, and its first leaf.
+    pub fn sort_key(&self) -> (u64, u64) {
+        (self.start().0, self.first().leaf)
     }
-
-    fn likeness(&self) -> Vec<u8> {
-        (self.status() as usize, self.bureaus()).to_packed()
-    }
-
-    fn is_whole(&self) -> bool {
-        !self.reports.is_empty() && self.reports.iter().all(Report::is_whole)
-    }
-}
-
-fn sort_key(exchange: &Exchange) -> (u64, u64) {
-    (exchange.start().0, exchange.first().leaf)
 }
 
 impl Reconciliation {
@@ -93,50 +86,13 @@ impl Reconciliation {
     ///
     /// # Errors
     /// If a call fails, or `wanted` names no bureau.
-    pub async fn read(
-        source: &dyn Source,
-        period: &Range<UnixMillis>,
-        wanted: Listed<'_>,
-    ) -> anyhow::Result<Self> {
-        if let Some(store) = source.store() {
-            let lister = Lister::new(wanted, &store.bureaus)?;
-            if let Some(stored) = from_store(source, |store| Self::stored(store, period, lister)) {
-                return Ok(stored);
-            }
-        }
-
-        let mut reader = Reader::for_periods(source).await?;
-        let mut lister = Lister::new(wanted, &reader.bureaus)?;
+    pub async fn read(source: &dyn Source, period: &Range<UnixMillis>, wanted: Listed<'_>) -> Result<Self> {
+        let mut reader = Evaluator::for_periods(source).await?;
+        let mut lister = ExchangeLister::new(wanted, &reader.bureaus)?;
         let (totals, figures) = Box::pin(reader.period(period, &[], &mut lister)).await?;
-        let listed = lister.finish()?;
 
         let audience = reader.audience();
-        Ok(Self { basis: reader.basis, bureaus: reader.bureaus, audience, figures, totals, listed })
-    }
-
-    fn stored(store: &Store, period: &Range<UnixMillis>, mut lister: Lister<'_>) -> anyhow::Result<Self> {
-        let Listed { matched, count, .. } = lister.wanted;
-        ensure!(!matched || count == 0, "the store only counts the matched exchanges");
-        let parts = store.parts(period)?;
-
-        let groups = if count == 0 { Vec::new() } else { store.exchanges(period)? };
-        let mut by_status = BTreeMap::<_, Vec<_>>::new();
-        for Group { sample, nodes } in groups.into_iter().filter(|group| lister.is_listed(&group.sample)) {
-            by_status.entry(sample.status()).or_default().extend(nodes);
-        }
-        for mut nodes in by_status.into_values() {
-            let latest = store.take_greatest(&mut nodes, count, |all| all.listed.last)?;
-            store.each(&latest, &mut |single| lister.exchange(&store.item(single)?))?;
-        }
-
-        Ok(Self {
-            basis: store.basis(parts.records().reports()),
-            bureaus: store.bureaus.clone(),
-            audience: store.audience,
-            figures: parts.figures()?,
-            totals: parts.totals()?,
-            listed: lister.finish()?,
-        })
+        lister.finish(reader.basis, reader.bureaus, audience, figures, totals)
     }
 
     /// What it covers.
@@ -155,7 +111,7 @@ impl Reconciliation {
     ///
     /// # Errors
     /// The first error of `visit`, or of the temporary file.
-    pub fn each(&self, mut visit: impl FnMut(Line<'_>) -> anyhow::Result<()>) -> anyhow::Result<()> {
+    pub fn each<E: From<Error>>(&self, mut visit: impl FnMut(Line<'_>) -> Result<(), E>) -> Result<(), E> {
         let mut listed = self.listed.borrow_mut();
         listed.each(|it| visit(Line { exchange: &it, bureaus: &self.bureaus }))
     }

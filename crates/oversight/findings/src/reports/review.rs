@@ -6,19 +6,20 @@ mod uses;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_core::{LeafIndex, Reason, UnixMillis};
 use muniment_io::utc;
+use muniment_reader::reads::CONCURRENCY;
+use muniment_reader::words::local;
+use muniment_reader::{Basis, DAY_MS, GrantState, Ledger, Result, Source, terms_at};
 use muniment_state_machine::state::entities::Authorisation;
 use muniment_state_machine::state::period::Period;
 use serde::Serialize;
 
-pub(crate) use self::last_uses::USES;
+pub use self::last_uses::USES;
 use self::last_uses::{LastUses, Use};
-pub(crate) use self::uses::Uses;
-use crate::DAY_MS;
+pub use self::uses::Uses;
 use crate::figures::Table;
-use crate::grants::{Grants, state_at, terms_at};
-use crate::read::{Basis, CONCURRENCY, Ledger, Reader, Source};
-use crate::store::from_store;
-use crate::words::local;
+use crate::grants::Grants;
+use crate::known::Known;
+use crate::read::Evaluator;
 
 /// An authorisation's terms at some time.
 #[derive(Clone, Debug, Serialize)]
@@ -93,7 +94,7 @@ pub struct Review {
 struct Reviewed {
     leaf: u64,
     submitter: u32,
-    state: &'static str,
+    state: GrantState,
     grantor: String,
     grantee: String,
     terms: Terms,
@@ -116,16 +117,25 @@ impl Review {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn read(source: &dyn Source, options: ReviewOptions) -> anyhow::Result<Self> {
+    pub async fn read(source: &dyn Source, options: ReviewOptions) -> Result<Self> {
+        Self::with_known(source, None, options).await
+    }
+
+    /// As [`Self::read`], but it reads only those uses which are not known.
+    pub async fn with_known(
+        source: &dyn Source,
+        known: Option<&dyn Known>,
+        options: ReviewOptions,
+    ) -> Result<Self> {
         let since = UnixMillis(options.at_ms.saturating_sub(u64::from(options.unused_days) * DAY_MS));
         let window = Period { from: since, until: UnixMillis(options.at_ms.saturating_add(1)) };
-        let reader = Reader::open(source, source.now()).await?;
+        let reader = Evaluator::open(source, source.now()).await?;
         let grants = reader.read_grants(Grants::default()).await?;
 
-        let stored = from_store(source, |store| {
+        let stored = known.and_then(|known| {
             let mut uses = LastUses::new(&grants, window.clone());
-            let unread = uses.add_stored(store, &reader.context.owners.today)?;
-            Ok((uses, unread, store.basis([0; 2])))
+            let (unread, basis) = uses.add_known(known, &reader.context.owners.today)?;
+            Some((uses, unread, basis))
         });
         let (mut uses, unread, basis) = stored.unwrap_or_else(|| {
             let uses = LastUses::new(&grants, window.clone());
@@ -133,7 +143,7 @@ impl Review {
             (uses, unread, reader.basis.clone())
         });
         for days in unread {
-            let mut reader = Box::pin(Reader::for_periods(source)).await?;
+            let mut reader = Box::pin(Evaluator::for_periods(source)).await?;
             Box::pin(uses.read(&mut reader, days)).await?;
         }
 
@@ -150,7 +160,7 @@ impl Review {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn with_counters(mut self, ledger: Ledger<'_>) -> anyhow::Result<Self> {
+    pub async fn with_counters(mut self, ledger: Ledger<'_>) -> Result<Self> {
         let leaves: Vec<_> = self.grants.iter().map(|it| LeafIndex(it.leaf)).collect();
         let rows = |leaf| async move {
             match ledger.client.authorisation(leaf, ledger.freshness).await {
@@ -188,7 +198,7 @@ impl Review {
             let amended = if *amended { leaf.to_string() } else { String::new() };
             let head = [
                 it.leaf.to_string(),
-                it.state.to_owned(),
+                it.state.to_string(),
                 it.marks.join(", ").replace('_', " "),
                 it.grantor.clone(),
                 it.grantee.clone(),
@@ -250,11 +260,11 @@ impl Reviewed {
         options: ReviewOptions,
     ) -> Self {
         let at = UnixMillis(options.at_ms);
-        let (state, terms) = (state_at(authorisation, at), Terms::at(authorisation, at));
+        let (state, terms) = (GrantState::at(authorisation, at), Terms::at(authorisation, at));
         let ends_at_ms = end_after(authorisation, at).map(|end| end.0);
         let is_expiring = ends_at_ms
             .is_some_and(|end| end <= at.0.saturating_add(u64::from(options.expiring_days) * DAY_MS));
-        let is_current = matches!(state, "in force" | "suspended");
+        let is_current = matches!(state, GrantState::InForce | GrantState::Suspended);
         let marks = MARKS
             .into_iter()
             .zip([uses == [None; 2], is_expiring])

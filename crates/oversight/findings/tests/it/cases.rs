@@ -4,7 +4,8 @@ use futures::executor::block_on;
 use muniment_core::follow_up::Answer;
 use muniment_core::{LeafIndex, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{FindingType, Reader, Refusal, Replying, Source as _};
+use muniment_findings::{Evaluator, FindingType, Replying, RequestError};
+use muniment_reader::Source as _;
 use serde_json::json;
 
 use crate::NOW;
@@ -20,7 +21,7 @@ impl Model {
     /// Each case that a caller reads, as its state and why its closing is only a claim.
     fn cases(&self, caller: u32) -> Vec<String> {
         let source = self.caller(caller);
-        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
         let cases = block_on(reader.judged_cases(|_| true)).unwrap();
         let all = cases.iter().map(|it| it.to_json(&reader.bureaus));
         all.map(|it| format!("{} {}", it["state"], it["closing"]["only_a_claim"]).replace('"', "")).collect()
@@ -179,11 +180,12 @@ fn upholding(
     seen: Option<u64>,
 ) -> Result<(Vec<u64>, Vec<LeafIndex>), &'static str> {
     let source = model.caller(AUDITOR);
-    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
     let closing = reader.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), seen.map(LeafIndex));
-    block_on(closing)
-        .map(|(record, uncovered)| (record.references, uncovered))
-        .map_err(|it| it.downcast::<Refusal>().unwrap().code)
+    block_on(closing).map(|(record, uncovered)| (record.references, uncovered)).map_err(|error| match error {
+        RequestError::Refused(refusal) => refusal.code,
+        RequestError::Read(error) => panic!("{error}"),
+    })
 }
 
 #[test]

@@ -9,8 +9,9 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::Dismissal;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
-use muniment_findings::{Basis, Directory, Reader, Source, Visit};
+use muniment_findings::Evaluator;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
+use muniment_reader::{Basis, Directory, Source, Visit, VisitWhile};
 use serde_json::json;
 
 use crate::NOW;
@@ -28,37 +29,45 @@ struct Counting<'a> {
 }
 
 impl Source for Counting<'_> {
-    fn scan<'a>(&'a self, question: Question, visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<Basis>> {
+    fn scan_while<'a>(
+        &'a self,
+        question: Question,
+        visit: VisitWhile<'a>,
+    ) -> BoxFuture<'a, muniment_reader::Result<Basis>> {
         async move {
             let mut count = |found: &LedgerRecord| {
                 self.visited.fetch_add(1, Ordering::Relaxed);
                 visit(found)
             };
-            self.inner.scan(question, &mut count).await
+            self.inner.scan_while(question, &mut count).await
         }
         .boxed()
     }
 
-    fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<()>> {
+    fn confidential<'a>(
+        &'a self,
+        kinds: &'a [Kind],
+        visit: Visit<'a>,
+    ) -> BoxFuture<'a, muniment_reader::Result<()>> {
         self.inner.confidential(kinds, visit)
     }
 
-    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, anyhow::Result<LedgerRecord>> {
+    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<LedgerRecord>> {
         self.inner.get(leaf)
     }
 
     fn check(
         &self,
         request: CheckAccessRequest,
-    ) -> BoxFuture<'_, anyhow::Result<Option<CheckAccessResponse>>> {
+    ) -> BoxFuture<'_, muniment_reader::Result<Option<CheckAccessResponse>>> {
         self.inner.check(request)
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, anyhow::Result<Option<Dismissal>>> {
+    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<Option<Dismissal>>> {
         self.inner.dismissal(closing)
     }
 
-    fn directory(&self) -> BoxFuture<'_, anyhow::Result<Directory>> {
+    fn directory(&self) -> BoxFuture<'_, muniment_reader::Result<Directory>> {
         self.inner.directory()
     }
 
@@ -105,7 +114,7 @@ fn a_reader_finds_a_named_retry_without_reading_all_retries() {
         model.add(BOZHOU, &reply(NOW, "deny outside-grant", retry, &[]));
 
         let source = Counting { inner: model.caller(BOZHOU), visited: AtomicUsize::new(0) };
-        let reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
         assert_eq!(Vec::from_iter(reader.linked_copies(LeafIndex(first))), [LeafIndex(retry)]);
         assert_eq!(Vec::from_iter(reader.corrections().reports().map(|report| report.leaf.0)), [retry]);
 

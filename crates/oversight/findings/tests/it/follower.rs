@@ -9,7 +9,7 @@ mod other_half;
 mod rivals;
 
 use futures::executor::block_on;
-use muniment_findings::Source as _;
+use muniment_reader::Source as _;
 
 use self::following::Following;
 use crate::model::Model;

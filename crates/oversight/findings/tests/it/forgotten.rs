@@ -4,7 +4,7 @@ use futures::executor::block_on;
 use muniment_core::tag::TagKeys;
 use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Suite, UnixMillis};
 use muniment_findings::citizen::Usage;
-use muniment_findings::{Corrections, Source as _};
+use muniment_reader::{Corrections, Source as _};
 use serde_json::{Value, json};
 
 use crate::NOW;

@@ -6,7 +6,7 @@ use futures::executor::block_on;
 use muniment_core::follow_up::Answer;
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_findings::reports::{Effectiveness, Findings, Listed, Reconciliation, Selection};
-use muniment_findings::{FindingType, Reader, Replying, State, Waiting};
+use muniment_findings::{Evaluator, FindingType, Replying, State, Waiting};
 use serde_json::{Value, json};
 
 use crate::NOW;
@@ -41,7 +41,7 @@ fn both_halves(model: &mut Model) -> [u64; 2] {
 
 fn listed(model: &Model, caller: u32, selection: &Selection) -> Findings {
     let source = model.caller(caller);
-    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
     block_on(Findings::of_acceptance(&mut reader, &ALWAYS, selection)).unwrap()
 }
 
@@ -51,7 +51,7 @@ fn lines(found: &Findings) -> Vec<Vec<String>> {
         lines.push(cells);
         Ok(())
     };
-    found.each_line(add).unwrap();
+    found.each_line::<anyhow::Error>(add).unwrap();
     lines
 }
 
@@ -114,7 +114,7 @@ fn a_consumer_without_a_gateway_has_one_line_with_its_count_and_period() {
     let found = listed(&model, BOZHOU, &Selection::default());
 
     let [line] = &lines(&found)[..] else { panic!("{:?}", lines(&found)) };
-    let [first, last] = [THEN, THEN + 39_000].map(|ms| muniment_findings::words::time(UnixMillis(ms)));
+    let [first, last] = [THEN, THEN + 39_000].map(|ms| muniment_reader::words::time(UnixMillis(ms)));
     assert!(line.contains(&format!("no report of 40 exchanges from {first} to {last}")), "{line:?}");
     assert_eq!(list(&json!(found.list())).len(), 40, "a script still gets each");
 

@@ -4,10 +4,10 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, LazyLock};
 
-use futures::FutureExt as _;
 use futures::executor::block_on;
 use futures::future::BoxFuture;
-use futures::stream::{self, BoxStream};
+use futures::stream::BoxStream;
+use futures::{FutureExt as _, stream};
 use muniment_client::LedgerRecord;
 use muniment_core::contact::Contact;
 use muniment_core::cosignature::CosigningKey;
@@ -21,11 +21,13 @@ use muniment_core::{
     Blind, BureauNumber, Flag, Hash, Kind, LeafIndex, NodeId, RulesVersion, Stub, Suite, UnixMillis, Verdict,
     record,
 };
-use muniment_findings::licences::decided_licence;
+use muniment_findings::Evaluator;
 use muniment_findings::reports::{Findings, Listed, Reconciliation, Selection};
-use muniment_findings::{Basis, Directory, Followed, Reader, Source, Visit};
+use muniment_findings_cache::Followed;
 use muniment_proto::v1::check_access_request::Access;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, LicenceStatus, ResponseHeader};
+use muniment_reader::licence_records::decided_licence;
+use muniment_reader::{Basis, Directory, Source, Visit, VisitWhile};
 use muniment_state_machine::replay::{Deviation, Replay, Submitted};
 use muniment_state_machine::state::StateView;
 use muniment_state_machine::{Leaves, LicenceCorrections, check_access, dismissal, may_read_among};
@@ -154,7 +156,7 @@ impl Run for Model {
     fn views(&self, caller: u32) -> Vec<Value> {
         let source = self.caller(caller);
         let records: Vec<_> = self.records.iter().flatten().map(|found| source.shown(found)).collect();
-        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
         block_on(reader.views(&records)).unwrap().iter().map(|view| view.to_json(&reader.bureaus)).collect()
     }
 }
@@ -207,7 +209,7 @@ impl Model {
     pub(crate) fn findings_since(&self, caller: u32, bureau: Option<u32>, since_ms: u64) -> Vec<Value> {
         let (source, selection) =
             (self.caller(caller), Selection { bureau: bureau.map(BureauNumber), ..Selection::default() });
-        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
         let found = block_on(Findings::of_acceptance(
             &mut reader,
             &(UnixMillis(since_ms)..UnixMillis(u64::MAX)),
@@ -280,7 +282,11 @@ impl Leaves for Caller<'_> {
 }
 
 impl Source for Caller<'_> {
-    fn scan<'a>(&'a self, question: Question, visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<Basis>> {
+    fn scan_while<'a>(
+        &'a self,
+        question: Question,
+        visit: VisitWhile<'a>,
+    ) -> BoxFuture<'a, muniment_reader::Result<Basis>> {
         self.model.questions.fetch_add(1, Ordering::Relaxed);
 
         let mut matches =
@@ -290,10 +296,18 @@ impl Source for Caller<'_> {
             end: Some(LeafIndex(self.model.records.len() as u64)),
             ..Basis::default()
         };
-        std::future::ready(matches.try_for_each(|found| visit(&self.shown(found))).map(|()| basis)).boxed()
+        let end = matches.find_map(|found| match visit(&self.shown(found)) {
+            Ok(flow) => flow.break_value().map(Ok),
+            Err(error) => Some(Err(error)),
+        });
+        std::future::ready(end.unwrap_or(Ok(())).map(|()| basis)).boxed()
     }
 
-    fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, anyhow::Result<()>> {
+    fn confidential<'a>(
+        &'a self,
+        kinds: &'a [Kind],
+        visit: Visit<'a>,
+    ) -> BoxFuture<'a, muniment_reader::Result<()>> {
         let is_wanted =
             |stub: &Stub| stub.confidential && kinds.iter().any(|kind| kind.number() == stub.kind);
         let mut wanted = self.model.records.iter().flatten().filter(|found| is_wanted(&found.stub));
@@ -302,7 +316,7 @@ impl Source for Caller<'_> {
     }
 
     /// A gap stands in for a record that no report wants.
-    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, anyhow::Result<LedgerRecord>> {
+    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<LedgerRecord>> {
         let found = self.at(leaf).or_else(|| self.at(LeafIndex(0))).unwrap();
         std::future::ready(Ok(self.shown(found))).boxed()
     }
@@ -310,7 +324,7 @@ impl Source for Caller<'_> {
     fn check(
         &self,
         request: CheckAccessRequest,
-    ) -> BoxFuture<'_, anyhow::Result<Option<CheckAccessResponse>>> {
+    ) -> BoxFuture<'_, muniment_reader::Result<Option<CheckAccessResponse>>> {
         let Some(Access::LicenceUsed(used)) = request.access else { panic!("only licences are checked") };
         let body = Body::LicenceUsed(used.clone());
         let record =
@@ -332,12 +346,12 @@ impl Source for Caller<'_> {
         std::future::ready(Ok((self.model.on_check)(response))).boxed()
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, anyhow::Result<Option<Dismissal>>> {
+    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<Option<Dismissal>>> {
         let told = dismissal(self, closing, |leaf, _| Ok(!self.shown(self.at(leaf).unwrap()).is_withheld()));
         std::future::ready(Ok(told.unwrap_or_default())).boxed()
     }
 
-    fn directory(&self) -> BoxFuture<'_, anyhow::Result<Directory>> {
+    fn directory(&self) -> BoxFuture<'_, muniment_reader::Result<Directory>> {
         std::future::ready(Ok(Directory::Roster(Box::new(self.model.founding.clone().into())))).boxed()
     }
 
@@ -360,22 +374,24 @@ impl Followed for Caller<'_> {
     }
 
     /// A size, and a hash of the records before it.
-    fn checkpoint(&self, end: LeafIndex) -> BoxFuture<'_, anyhow::Result<String>> {
+    fn checkpoint(&self, end: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<String>> {
         let covered = self.model.records.iter().flatten().take_while(|found| found.leaf < end);
         let digests: Vec<&[u8]> = covered.map(|found| &found.record_digest.0[..]).collect();
         std::future::ready(Ok(format!("{end} {}", Suite::Blake3.hash(&digests)))).boxed()
     }
 
-    fn confirm<'a>(&'a self, checkpoint: &'a str) -> BoxFuture<'a, anyhow::Result<()>> {
+    fn confirm<'a>(&'a self, checkpoint: &'a str) -> BoxFuture<'a, muniment_reader::Result<()>> {
         async move {
-            let end = LeafIndex(checkpoint.split(' ').next().unwrap().parse()?);
-            anyhow::ensure!(self.checkpoint(end).await? == checkpoint, "the ledger has forked");
+            let end = LeafIndex(checkpoint.split(' ').next().unwrap().parse().unwrap());
+            if self.checkpoint(end).await? != checkpoint {
+                return Err(muniment_reader::Error::Inconsistent("the ledger has forked".to_owned()));
+            }
             Ok(())
         }
         .boxed()
     }
 
-    fn leaves(&self, range: Range<LeafIndex>) -> BoxStream<'_, anyhow::Result<Vec<LedgerRecord>>> {
+    fn leaves(&self, range: Range<LeafIndex>) -> BoxStream<'_, muniment_reader::Result<Vec<LedgerRecord>>> {
         let listed = |found: &LedgerRecord| {
             if self.model.hidden == Some(found.leaf.0) { withheld(found) } else { self.shown(found) }
         };

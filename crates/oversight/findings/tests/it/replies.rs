@@ -5,7 +5,7 @@ use muniment_core::follow_up::Answer;
 use muniment_core::v1::{Record, Time};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Draft, Reader, Replying, Waiting};
+use muniment_findings::{Draft, Evaluator, Replying, Waiting};
 use serde_json::json;
 
 use crate::NOW;
@@ -40,7 +40,7 @@ impl Model {
         selection: &Selection,
     ) -> Result<Vec<usize>, String> {
         let source = self.caller(replying.bureau.0);
-        let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
         let drafts = if leaves.is_empty() {
             block_on(replying.to_unanswered(&mut reader, &(UnixMillis(1)..UnixMillis(u64::MAX)), selection))
         } else {
@@ -192,7 +192,7 @@ fn a_flood_gets_one_reply_unless_that_would_cover_more() {
     let (mut model, first) = Model::claimed();
     (0..70).for_each(|at| _ = model.add(HEFEI, &access("provider", &format!("f{at}"), THEN, json!({}))));
     let source = model.caller(BOZHOU);
-    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
     let without_first = UnixMillis(model.now - 69)..UnixMillis(u64::MAX);
     let drafts =
         block_on(saying(Answer::Deny).to_unanswered(&mut reader, &without_first, &Selection::default()));

@@ -4,7 +4,7 @@ use futures::executor::block_on;
 use muniment_core::follow_up::Answer;
 use muniment_core::{LeafIndex, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Reader, Replying};
+use muniment_findings::{Evaluator, Replying};
 use serde_json::json;
 
 use crate::NOW;
@@ -82,7 +82,7 @@ fn deciding_a_case_about_a_retry_covers_the_first_report_s_corrections() {
     assert_eq!(model.state(BOZHOU, first), "established accepted");
 
     let source = model.caller(AUDITOR);
-    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
     let upholding = reader.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), Some(seen));
     assert_eq!(block_on(upholding).unwrap().0.references, [seen.0]);
 }

@@ -3,7 +3,7 @@
 use futures::executor::block_on;
 use muniment_core::UnixMillis;
 use muniment_core::v1::{Period, Question};
-use muniment_findings::Reader;
+use muniment_findings::Evaluator;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::json;
@@ -15,7 +15,7 @@ use crate::situations::{THEN, granted};
 
 fn corrected_matches(model: &Model, question: Question) -> Vec<u64> {
     let source = model.caller(AUDITOR);
-    let mut reader = block_on(Reader::open(&source, UnixMillis(0))).unwrap();
+    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
     let found = block_on(reader.corrected_matches(&[question])).unwrap();
     found.iter().map(|record| record.leaf.0).collect()
 }

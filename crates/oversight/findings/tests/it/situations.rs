@@ -2,8 +2,9 @@
 
 use futures::executor::block_on;
 use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
+use muniment_findings::Evaluator;
 use muniment_findings::reports::Effectiveness;
-use muniment_findings::{Reader, Source as _};
+use muniment_reader::Source as _;
 use serde_json::{Value, json};
 
 use crate::NOW;
@@ -36,7 +37,7 @@ impl Model {
     pub(crate) fn meaning(&self, caller: u32, leaf: u64) -> String {
         let source = self.caller(caller);
         let record = block_on(source.get(LeafIndex(leaf))).unwrap();
-        let mut reader = block_on(Reader::open(&source, record.stub.accepted_at)).unwrap();
+        let mut reader = block_on(Evaluator::open(&source, record.stub.accepted_at)).unwrap();
         block_on(reader.views(&[record])).unwrap()[0].in_words(&reader.bureaus).join(" | ")
     }
 

@@ -5,7 +5,8 @@ use muniment_core::tag::TagKeys;
 use muniment_core::{BureauNumber, LeafIndex, Suite, UnixMillis};
 use muniment_findings::citizen::Usage;
 use muniment_findings::reports::{Effectiveness, Listed, Reconciliation};
-use muniment_findings::{By, FindingType, Source as _, State, Table, Waiting};
+use muniment_findings::{By, FindingType, State, Table, Waiting};
+use muniment_reader::Source as _;
 use serde_json::json;
 
 use crate::NOW;

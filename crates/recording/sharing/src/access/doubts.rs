@@ -8,17 +8,17 @@ use muniment_core::{Flag, Verdict};
 use muniment_io::shell::quote;
 
 use super::{Access, if_offered, omissions};
-use crate::Sharing;
 use crate::catalogue::item_codes;
 use crate::grant::{Grant, GrantFilter};
 use crate::names::hint;
+use crate::{Result, Sharing};
 
 impl Sharing<'_> {
     /// The likely mistake in an access that would get this verdict, if there is one.
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn doubt_about(&self, access: &Access, verdict: Verdict) -> anyhow::Result<Option<String>> {
+    pub async fn doubt_about(&self, access: &Access, verdict: Verdict) -> Result<Option<String>> {
         let Access { body, cited, entry, .. } = access;
         let verdict = omissions::recorded_flags(verdict, body);
 
@@ -48,7 +48,7 @@ impl Sharing<'_> {
     }
 
     /// The data set's grants that a name's bureau holds, or the name itself if it has no owner.
-    async fn grants_near(&self, holder: &str, data_set: &str) -> anyhow::Result<Vec<Grant>> {
+    async fn grants_near(&self, holder: &str, data_set: &str) -> Result<Vec<Grant>> {
         let holder_bureau = self.parties.owner(holder);
         let filter = GrantFilter {
             holder_bureau,
@@ -61,7 +61,7 @@ impl Sharing<'_> {
 
     /// Notices a grant of this data to the provider. Only a person can tell whether the provider passed that data
     /// on, or gave its own under the same code.
-    async fn uncited_onward_grant(&self, access: &Access) -> anyhow::Result<Option<String>> {
+    async fn uncited_onward_grant(&self, access: &Access) -> Result<Option<String>> {
         let Some(leaf) = access.unconfirmed else { return Ok(None) };
         let grant = self.readable_grant(Some(leaf)).await?;
 

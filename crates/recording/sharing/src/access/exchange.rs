@@ -3,13 +3,13 @@
 use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Side, Time};
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 
 use super::recorded::Report;
 use super::report::{DAY_MS, doubtful};
 use super::{Citation, TypedAccess};
 use crate::RefusalKind::{Conflict, Invalid};
-use crate::Sharing;
+use crate::{Result, Sharing};
 
 impl Report {
     fn distance_ms(&self, time: Time) -> u64 {
@@ -33,7 +33,7 @@ impl Sharing<'_> {
         typed: &TypedAccess,
         body: &AccessExecuted,
         reports: &[Report],
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let bureau = self.bureau()?;
         let own = reports.iter().filter(|report| report.submitter == bureau);
         let same_side = own.clone().filter(|report| report.body.side == body.side);
@@ -89,7 +89,7 @@ impl Sharing<'_> {
         body: &AccessExecuted,
         is_grant_withheld: bool,
         reports: &[Report],
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let is_providers = |report: &&Report| {
             let is_from_owner = self.parties.owner(&body.provider) == Some(report.submitter);
             let is_same_exchange = report.has_id && self.has_same_parties(&report.body, body);
@@ -120,7 +120,7 @@ impl Sharing<'_> {
         body: &AccessExecuted,
         claimed: Time,
         reports: &[Report],
-    ) -> anyhow::Result<Option<String>> {
+    ) -> Result<Option<String>> {
         let is_other_side = |report: &&Report| {
             report.has_id && report.body.side != body.side && self.has_same_parties(&report.body, body)
         };

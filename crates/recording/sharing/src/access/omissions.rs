@@ -6,10 +6,11 @@ use muniment_core::{Flag, Verdict};
 use super::report::doubtful;
 use super::{Access, TypedAccess};
 use crate::RefusalKind::Invalid;
+use crate::Result;
 
 /// Fails if a served access leaves out a limited value. Its reporter may not know the purpose or the items, so
 /// `as_typed` turns those into the warnings that this returns.
-pub(super) fn check(typed: &TypedAccess, access: &Access, claimed: Time) -> anyhow::Result<Vec<String>> {
+pub(super) fn check(typed: &TypedAccess, access: &Access, claimed: Time) -> Result<Vec<String>> {
     let is_served = !matches!(typed.outcome, Outcome::Refused | Outcome::Failed);
     let Some(grant) = access.cited.as_ref().filter(|_| is_served) else { return Ok(Vec::new()) };
     let Some(terms) = grant.versions.iter().rfind(|terms| terms.effective_ms < claimed.end().0) else {

@@ -5,10 +5,10 @@ use muniment_proto::v1::AuthorisationState;
 
 use super::{TypedAccess, if_offered};
 use crate::RefusalKind::{Invalid, Unknown};
-use crate::Sharing;
 use crate::catalogue::Entry;
 use crate::grant::GrantFilter;
 use crate::names::spellings;
+use crate::{Result, Sharing};
 
 pub(super) struct DataSet {
     pub(super) code: String,
@@ -18,7 +18,7 @@ pub(super) struct DataSet {
 }
 
 impl Sharing<'_> {
-    pub(super) async fn accessed_data_set(&self, typed: &TypedAccess) -> anyhow::Result<DataSet> {
+    pub(super) async fn accessed_data_set(&self, typed: &TypedAccess) -> Result<DataSet> {
         let provider = typed.provider.as_deref().map(|name| self.sought_party(name)).transpose()?;
         let bureau = match &provider {
             Some(name) => self.parties.owner(name),
@@ -42,11 +42,7 @@ impl Sharing<'_> {
         Ok(DataSet { code: codes.swap_remove(unchanged.unwrap_or(0)), entry: None, is_looked_up: false })
     }
 
-    pub(super) async fn provider_of(
-        &self,
-        typed: &TypedAccess,
-        data_set: &DataSet,
-    ) -> anyhow::Result<String> {
+    pub(super) async fn provider_of(&self, typed: &TypedAccess, data_set: &DataSet) -> Result<String> {
         let recorded = self.recorded_provider(data_set).await?;
         let Some(name) = &typed.provider else {
             let remedy = format!("your bureau cannot see who provides {}: give --provider", data_set.code);
@@ -66,7 +62,7 @@ impl Sharing<'_> {
         typed: &TypedAccess,
         provider: &String,
         provides: bool,
-    ) -> anyhow::Result<String> {
+    ) -> Result<String> {
         let consumer = match &typed.consumer {
             Some(name) => self.sought_party(name)?,
             None => self.own_party(None)?,
@@ -101,7 +97,7 @@ impl Sharing<'_> {
         body: &AccessExecuted,
         data_set: &DataSet,
         cited: Option<&AuthorisationState>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let mut known: Vec<&String> = data_set.entry.iter().map(|entry| &entry.current.provider).collect();
         if let Some(grant) = cited {
             known.extend([&grant.grantor, &grant.grantee]);
@@ -126,7 +122,7 @@ impl Sharing<'_> {
         )))
     }
 
-    fn has_foreign_consumer(&self, typed: &TypedAccess) -> anyhow::Result<bool> {
+    fn has_foreign_consumer(&self, typed: &TypedAccess) -> Result<bool> {
         let Some(name) = &typed.consumer else { return Ok(false) };
         let owner = self.parties.owner(&self.sought_party(name)?);
 
@@ -134,13 +130,13 @@ impl Sharing<'_> {
     }
 
     /// The provider that an access of a data set has by default, if the caller can see it.
-    pub(crate) async fn default_provider(&self, code: &String) -> anyhow::Result<Option<String>> {
+    pub(crate) async fn default_provider(&self, code: &String) -> Result<Option<String>> {
         let entry = self.entries_of(std::slice::from_ref(code)).await?.pop();
         self.recorded_provider(&DataSet { code: code.clone(), entry, is_looked_up: true }).await
     }
 
     /// The provider in the catalogue, or in the caller's grants if the entry is withheld.
-    async fn recorded_provider(&self, data_set: &DataSet) -> anyhow::Result<Option<String>> {
+    async fn recorded_provider(&self, data_set: &DataSet) -> Result<Option<String>> {
         if data_set.entry.is_some() || !data_set.is_looked_up {
             return Ok(data_set.entry.as_ref().map(|entry| entry.current.provider.clone()));
         }

@@ -6,11 +6,13 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Corrected, Question, Record, Side, Time};
 use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, spelling};
-use muniment_findings::{Corrections, Ledger, Proof, Source as _, repetition_key};
 use muniment_proto::record_filter::RecordName;
+use muniment_reader::corrections::repetition_key;
+use muniment_reader::reads::is_permitted;
+use muniment_reader::{Corrections, Ledger, Proof, Source as _};
 
 use super::if_offered;
-use crate::Sharing;
+use crate::{Result, Sharing};
 
 /// An access after the corrections that the caller may read. A reporter's certificate reads none.
 pub(super) struct Report {
@@ -42,7 +44,7 @@ impl Report {
 
 impl Sharing<'_> {
     /// The reports that have or had a new one's ID, oldest first and without retries.
-    pub(super) async fn reports_of(&self, body: &AccessExecuted) -> anyhow::Result<Vec<Report>> {
+    pub(super) async fn reports_of(&self, body: &AccessExecuted) -> Result<Vec<Report>> {
         let exchange = body.exchange.as_str();
         let mut ids = BTreeSet::from([exchange.to_owned()]);
         if exchange.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-') {
@@ -82,7 +84,7 @@ impl Sharing<'_> {
         &self,
         ids: &BTreeSet<String>,
         scope: Question,
-    ) -> anyhow::Result<Vec<LedgerRecord>> {
+    ) -> Result<Vec<LedgerRecord>> {
         let kinds = vec![Kind::AccessExecuted.number().into()];
         let question = Question { kinds, exchanges: ids.iter().cloned().collect(), ..scope };
         let ledger = Ledger { client: self.client, freshness: self.freshness, proof: Proof::OwnBureau };
@@ -100,7 +102,7 @@ impl Sharing<'_> {
     async fn corrections_and_targets(
         &self,
         ids: &BTreeSet<String>,
-    ) -> anyhow::Result<(Corrections, BTreeSet<LeafIndex>)> {
+    ) -> Result<(Corrections, BTreeSet<LeafIndex>)> {
         let mut corrections = Corrections::default();
         let mut originals = BTreeMap::new();
         let mut targets = BTreeSet::new();
@@ -124,7 +126,7 @@ impl Sharing<'_> {
 
         let question = Question { kinds: vec![Kind::Corrected.number().into()], ..Question::default() };
         let ledger = Ledger { client: self.client, freshness: self.freshness, proof: Proof::List };
-        if_offered(ledger.scan(question, &mut add).await)?;
+        is_permitted(ledger.scan(question, &mut add).await)?;
         Ok((corrections, targets))
     }
 }

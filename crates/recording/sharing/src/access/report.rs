@@ -2,14 +2,13 @@
 
 use muniment_core::v1::{AccessExecuted, Side, Time};
 use muniment_core::{LeafIndex, UnixMillis, Verdict};
-use muniment_findings::is_not_permitted;
-use muniment_findings::words::time;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{CheckAccessRequest, check_access_request};
+use muniment_reader::words::time;
 
 use super::{Access, Citation, TypedAccess, if_offered, omissions};
 use crate::RefusalKind::Invalid;
-use crate::{Draft, Sharing};
+use crate::{Draft, Result, Sharing};
 
 pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How far this machine's clock may be behind that of a typed time. It is well within what flag T02 allows.
@@ -22,7 +21,7 @@ impl Sharing<'_> {
     /// # Errors
     /// As [`Self::access`], or if the caller is no party, has reported it already or leaves out rows under a quota.
     /// Unless `as_typed` is set, also if a value looks like a mistake, or another limited one is left out.
-    pub async fn report_access(&self, mut typed: TypedAccess) -> anyhow::Result<(Draft, Option<Verdict>)> {
+    pub async fn report_access(&self, mut typed: TypedAccess) -> Result<(Draft, Option<Verdict>)> {
         typed.at = typed.at.map(|at| self.until_now(at)).transpose()?;
 
         let access = Box::pin(self.access(&typed)).await?;
@@ -58,7 +57,7 @@ impl Sharing<'_> {
     }
 
     /// Cuts off the part of a span that is still to come, which a later grant could cover.
-    fn until_now(&self, at: Time) -> anyhow::Result<Time> {
+    fn until_now(&self, at: Time) -> Result<Time> {
         if at.from_ms > self.now.0 + CLOCK_MARGIN_MS {
             let start = time(UnixMillis(at.from_ms));
             return Err(
@@ -69,7 +68,7 @@ impl Sharing<'_> {
         Ok(Time { until_ms: at.until_ms.min(self.now.0.max(at.from_ms) + CLOCK_MARGIN_MS), ..at })
     }
 
-    fn ensure_may_report(&self, access: &Access) -> anyhow::Result<()> {
+    fn ensure_may_report(&self, access: &Access) -> Result<()> {
         let AccessExecuted { provider, consumer, .. } = &access.body;
         let is_foreign = |name: &str| self.parties.owner(name).is_some() && !self.owns_name(name);
 
@@ -91,11 +90,11 @@ impl Sharing<'_> {
         &self,
         typed: &TypedAccess,
         access: &Access,
-    ) -> anyhow::Result<(Time, Option<Verdict>)> {
+    ) -> Result<(Time, Option<Verdict>)> {
         let cites_unreadable = access.body.authorisation.is_some() && access.cited.is_none();
 
         match Box::pin(self.date_and_judge(typed, &access.body)).await {
-            Err(error) if is_not_permitted(&error) && cites_unreadable => {
+            Err(error) if error.is_not_permitted() && cites_unreadable => {
                 // Nothing would notice that the grant has ended since the access.
                 let remedy =
                     "your bureau may not read the cited grant: give the time of the access with --at";
@@ -109,11 +108,7 @@ impl Sharing<'_> {
     }
 
     /// Without a typed time the ledger gives one, so that this machine's clock cannot cause a flag.
-    async fn date_and_judge(
-        &self,
-        typed: &TypedAccess,
-        body: &AccessExecuted,
-    ) -> anyhow::Result<(Time, Verdict)> {
+    async fn date_and_judge(&self, typed: &TypedAccess, body: &AccessExecuted) -> Result<(Time, Verdict)> {
         let Some(at) = typed.at else {
             let checked = self.client.check_and_date(typed.record(body, None)).await?;
             return Ok((checked.record.occurred_at.unwrap_or(Time::at(self.now)), checked.verdict));
@@ -136,7 +131,7 @@ impl Sharing<'_> {
         access: &Access,
         claimed: Time,
         verdict: Verdict,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let refuse = |doubt: String| Err(Invalid.because(doubtful(&doubt)));
 
         if let Some(doubt) = self.doubt_about(access, verdict).await? {
@@ -171,7 +166,7 @@ impl Sharing<'_> {
         typed: &TypedAccess,
         body: &AccessExecuted,
         at: Time,
-    ) -> anyhow::Result<Option<LeafIndex>> {
+    ) -> Result<Option<LeafIndex>> {
         let record = typed.record(body, Some(at));
         let found = Box::pin(self.client.find_authorisation(&record, self.freshness)).await;
 

@@ -16,7 +16,7 @@ use crate::catalogue::{Entry, ensure_shared, item_codes};
 use crate::grant::Changes;
 use crate::limits::{DATA_SETS_MAX, distinct};
 use crate::names::codes;
-use crate::{Draft, Sharing, Warning};
+use crate::{Draft, Result, Sharing, Warning};
 
 /// An application, with names as they were typed.
 #[derive(Clone, Debug, Default)]
@@ -52,7 +52,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a name is unknown, the data is not shared, or the same application waits already.
-    pub async fn apply(&self, request: Request) -> anyhow::Result<(Draft, Vec<Entry>)> {
+    pub async fn apply(&self, request: Request) -> Result<(Draft, Vec<Entry>)> {
         let applicant = self.own_party(request.applicant.as_deref())?;
         let provider = request.provider.as_deref().map(|name| self.find_bureau(name)).transpose()?;
 
@@ -113,7 +113,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the application is not the caller's to decide, or a change is invalid.
-    pub async fn approve(&self, application: &Application, changes: Changes) -> anyhow::Result<Draft> {
+    pub async fn approve(&self, application: &Application, changes: Changes) -> Result<Draft> {
         self.ensure_is(application.dossier.provider_bureau, "approve this application")?;
         ensure_state(application, &[State::Waiting])?;
 
@@ -148,7 +148,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If it is not the caller's to decide.
-    pub fn refuse(&self, application: &Application, reason: String) -> anyhow::Result<Draft> {
+    pub fn refuse(&self, application: &Application, reason: String) -> Result<Draft> {
         self.ensure_is(application.dossier.provider_bureau, "refuse this application")?;
         ensure_state(application, &[State::Waiting])?;
 
@@ -161,7 +161,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If it is not the caller's, or is decided.
-    pub fn withdraw_application(&self, application: &Application, reason: String) -> anyhow::Result<Draft> {
+    pub fn withdraw_application(&self, application: &Application, reason: String) -> Result<Draft> {
         self.ensure_is(application.dossier.consumer_bureau, "withdraw this application")?;
         ensure_state(application, &[State::Waiting, State::Lapsed])?;
 
@@ -170,7 +170,7 @@ impl Sharing<'_> {
     }
 
     /// A command that is run again must not apply twice.
-    async fn ensure_not_waiting(&self, terms: &SharingApplied) -> anyhow::Result<()> {
+    async fn ensure_not_waiting(&self, terms: &SharingApplied) -> Result<()> {
         let filter = ApplicationFilter {
             applicant: Some(terms.applicant.clone()),
             applicant_bureau: self.client.bureau(),
@@ -191,7 +191,7 @@ impl Sharing<'_> {
                 format!("application {} asks for the same, and still waits", known.leaf()),
             ))
         };
-        Box::pin(self.each_application(filter, ensure_differs)).await
+        Box::pin(self.each_application::<crate::Error>(filter, ensure_differs)).await
     }
 }
 
@@ -199,7 +199,7 @@ const fn citation(application: &Application) -> Option<Leaf> {
     Some(Leaf { index: application.leaf().0 })
 }
 
-fn ensure_state(application: &Application, allowed: &[State]) -> anyhow::Result<()> {
+fn ensure_state(application: &Application, allowed: &[State]) -> Result<()> {
     let problem = match application.state {
         state if allowed.contains(&state) => return Ok(()),
         State::Lapsed => "has lapsed, because one of its data sets was withdrawn".to_owned(),

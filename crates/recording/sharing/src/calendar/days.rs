@@ -7,6 +7,7 @@ use muniment_core::v1::CalendarAdopted;
 use serde::Serialize;
 
 use crate::RefusalKind::Invalid;
+use crate::Result;
 
 /// How a year differs from Monday to Friday.
 ///
@@ -59,7 +60,7 @@ pub(super) fn is_weekend(day: NaiveDate) -> bool {
 }
 
 /// All of a year's days off, as a record lists them.
-pub(super) fn days_off(year: i32, typed: &Exceptions) -> anyhow::Result<Vec<u32>> {
+pub(super) fn days_off(year: i32, typed: &Exceptions) -> Result<Vec<u32>> {
     let holidays = parse_days(year, &typed.holidays)?;
     let working = parse_days(year, &typed.working)?;
 
@@ -81,7 +82,7 @@ fn days_of(year: i32) -> impl Iterator<Item = NaiveDate> {
     (1..=366).filter_map(move |ordinal| NaiveDate::from_yo_opt(year, ordinal))
 }
 
-fn parse_days(year: i32, typed: &[String]) -> anyhow::Result<BTreeSet<NaiveDate>> {
+fn parse_days(year: i32, typed: &[String]) -> Result<BTreeSet<NaiveDate>> {
     let mut days = BTreeSet::new();
 
     for list in typed {
@@ -104,7 +105,7 @@ fn without_remarks(list: &str) -> String {
     Vec::from_iter(parts).join(" ")
 }
 
-fn parse_range(year: i32, range: &str) -> anyhow::Result<(NaiveDate, NaiveDate)> {
+fn parse_range(year: i32, range: &str) -> Result<(NaiveDate, NaiveDate)> {
     let (first, last) = range.split_once("..").or(range.split_once('至')).unwrap_or((range, range));
     let first = parse_day(year, first.trim())?;
 
@@ -133,7 +134,7 @@ fn new_year_remedy(year: i32, other: &str) -> String {
     )
 }
 
-fn parse_day(year: i32, typed: &str) -> anyhow::Result<NaiveDate> {
+fn parse_day(year: i32, typed: &str) -> Result<NaiveDate> {
     let dashed = typed.trim_end_matches('日').replace(['/', '.', '年', '月'], "-");
     let parse = |text: &str| NaiveDate::parse_from_str(text, "%Y-%m-%d").ok();
 
@@ -156,7 +157,7 @@ mod tests {
 
     use super::*;
 
-    fn parsed(holidays: &str, working: &str) -> anyhow::Result<Vec<u32>> {
+    fn parsed(holidays: &str, working: &str) -> Result<Vec<u32>> {
         days_off(2026, &Exceptions { holidays: vec![holidays.to_owned()], working: vec![working.to_owned()] })
     }
 
@@ -217,7 +218,7 @@ mod tests {
         fn any_text_gives_days_of_the_year_or_a_refusal(text in "([0-9]{1,4}[-./,月日至（周） +]{0,3}){0,5}") {
             match parse_days(2026, &[text]) {
                 Ok(days) => prop_assert!(!days.is_empty() && days.iter().all(|day| day.year() == 2026)),
-                Err(error) => prop_assert!(error.is::<crate::Refusal>()),
+                Err(error) => prop_assert!(matches!(error, crate::Error::Refused(_))),
             }
         }
     }

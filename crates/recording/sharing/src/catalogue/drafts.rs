@@ -13,7 +13,7 @@ use crate::RefusalKind::Conflict;
 use crate::grant::{Grant, GrantFilter};
 use crate::history::records;
 use crate::limits::{ENTRY_ITEMS_MAX, ensure_short, next_version};
-use crate::{Draft, Sharing, Warning};
+use crate::{Draft, Result, Sharing, Warning};
 
 /// What a provider says about a data set. Whatever is absent or empty stays as it was.
 #[derive(Clone, Debug, Default)]
@@ -69,7 +69,7 @@ impl Sharing<'_> {
         name: &str,
         provider: Option<&str>,
         description: Description,
-    ) -> anyhow::Result<Draft> {
+    ) -> Result<Draft> {
         let provider = self.own_party(provider)?;
         ensure_short("data set", name)?;
         let mut codes = full_codes(name)?;
@@ -104,7 +104,7 @@ impl Sharing<'_> {
         entry: &Entry,
         changes: Description,
         removed_items: &[String],
-    ) -> anyhow::Result<Draft> {
+    ) -> Result<Draft> {
         self.ensure_changeable(entry)?;
         let removed = item_codes(removed_items, std::slice::from_ref(entry), ENTRY_ITEMS_MAX)?;
 
@@ -129,7 +129,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the entry is not the caller's to change.
-    pub async fn withdraw_entry(&self, entry: &Entry, reason: String) -> anyhow::Result<Draft> {
+    pub async fn withdraw_entry(&self, entry: &Entry, reason: String) -> Result<Draft> {
         self.ensure_changeable(entry)?;
 
         let withdrawal = CatalogueWithdrawn { data_set: entry.current.data_set.clone(), reason };
@@ -138,7 +138,7 @@ impl Sharing<'_> {
         Ok(if entry.is_confidential() { draft.following(self, records(&entry.dossier)) } else { draft })
     }
 
-    fn ensure_changeable(&self, entry: &Entry) -> anyhow::Result<()> {
+    fn ensure_changeable(&self, entry: &Entry) -> Result<()> {
         let data_set = &entry.current.data_set;
         self.ensure_is(entry.dossier.provider_bureau, &format!("change {data_set}"))?;
 
@@ -150,7 +150,7 @@ impl Sharing<'_> {
         Ok(())
     }
 
-    async fn warn_of_grants(&self, entry: &Entry) -> anyhow::Result<Option<Warning>> {
+    async fn warn_of_grants(&self, entry: &Entry) -> Result<Option<Warning>> {
         let data_set = Some(entry.current.data_set.clone());
         let grants = self.grants(GrantFilter { data_set, ..GrantFilter::default() }).await?;
 

@@ -9,9 +9,9 @@ use muniment_proto::v1::ListDossiersRequest;
 
 use super::Entry;
 use crate::RefusalKind::{Conflict, Invalid, Unknown};
-use crate::Sharing;
 use crate::limits::{distinct, ensure_short};
 use crate::names::{codes, hint, is_called, spellings};
+use crate::{Error, Result, Sharing};
 
 /// The scheme of a data set that is published under a plain name.
 const DEFAULT_SCHEME: &str = "dataset";
@@ -24,7 +24,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If there is none, or several. The error has the nearest match.
-    pub async fn entry(&self, typed: &str, provider: Option<BureauNumber>) -> anyhow::Result<Entry> {
+    pub async fn entry(&self, typed: &str, provider: Option<BureauNumber>) -> Result<Entry> {
         match self.find_entry(typed, provider).await? {
             Some(entry) => Ok(entry),
             None => Err(self.unknown_data_set(typed).await?),
@@ -40,7 +40,7 @@ impl Sharing<'_> {
         &self,
         typed: &str,
         provider: Option<BureauNumber>,
-    ) -> anyhow::Result<(String, Option<Entry>)> {
+    ) -> Result<(String, Option<Entry>)> {
         let entry = self.find_entry(typed, provider).await?;
         let code = full_codes(typed).ok().and_then(|codes| codes.into_iter().next());
 
@@ -68,7 +68,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn entries_of(&self, codes: &[String]) -> anyhow::Result<Vec<Entry>> {
+    pub async fn entries_of(&self, codes: &[String]) -> Result<Vec<Entry>> {
         let mut entries = Vec::new();
 
         for chunk in codes.chunks(VALUES_MAX) {
@@ -79,7 +79,7 @@ impl Sharing<'_> {
         Ok(entries)
     }
 
-    async fn is_known_but_withheld(&self, code: &str) -> anyhow::Result<bool> {
+    async fn is_known_but_withheld(&self, code: &str) -> Result<bool> {
         use muniment_core::Kind::{AuthorisationGranted, SharingApplied};
         let request =
             ListDossiersRequest { data_sets: vec![code.to_owned()], brief: true, ..Default::default() };
@@ -92,7 +92,7 @@ impl Sharing<'_> {
         Ok(false)
     }
 
-    async fn find_entry(&self, typed: &str, provider: Option<BureauNumber>) -> anyhow::Result<Option<Entry>> {
+    async fn find_entry(&self, typed: &str, provider: Option<BureauNumber>) -> Result<Option<Entry>> {
         ensure_short("data set", typed)?;
 
         // A title need not be a valid code.
@@ -130,7 +130,7 @@ impl Sharing<'_> {
         Ok(found.pop())
     }
 
-    async fn unknown_data_set(&self, typed: &str) -> anyhow::Result<anyhow::Error> {
+    async fn unknown_data_set(&self, typed: &str) -> Result<Error> {
         let similar = ListDossiersRequest {
             text: spelling::text(typed).into_owned(),
             similar: true,
@@ -160,12 +160,12 @@ impl Sharing<'_> {
 }
 
 /// The codes that a typed name may stand for, the likeliest first. Never empty.
-pub(super) fn full_codes(typed: &str) -> anyhow::Result<Vec<String>> {
+pub(super) fn full_codes(typed: &str) -> Result<Vec<String>> {
     if typed.contains(':') { spellings(typed) } else { spellings(&format!("{DEFAULT_SCHEME}:{typed}")) }
 }
 
 /// Fails if every use of the data set would be flagged.
-pub(crate) fn ensure_shared(entry: &Entry) -> anyhow::Result<()> {
+pub(crate) fn ensure_shared(entry: &Entry) -> Result<()> {
     let data_set = &entry.current.data_set;
 
     if entry.dossier.is_closed {
@@ -182,7 +182,7 @@ pub(crate) fn ensure_shared(entry: &Entry) -> anyhow::Result<()> {
 
 /// The codes of items that are typed by code or name. Any code is taken if an entry lists no items.
 /// `most` may be typed.
-pub(crate) fn item_codes(typed: &[String], entries: &[Entry], most: usize) -> anyhow::Result<Vec<String>> {
+pub(crate) fn item_codes(typed: &[String], entries: &[Entry], most: usize) -> Result<Vec<String>> {
     distinct("item", typed, most)?;
 
     let items = entries.iter().flat_map(|entry| &entry.current.items);
@@ -209,7 +209,7 @@ pub(crate) fn item_codes(typed: &[String], entries: &[Entry], most: usize) -> an
     Ok(Vec::from_iter(found))
 }
 
-fn ambiguous(typed: &str, choices: &[String]) -> anyhow::Error {
+fn ambiguous(typed: &str, choices: &[String]) -> Error {
     Invalid
         .because(format!("{typed:?} is ambiguous. Give the full code, such as:\n  {}", choices.join("\n  ")))
 }

@@ -3,21 +3,21 @@
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, DataDelivered, Record};
 use muniment_core::{Flag, LeafIndex, Verdict};
-use muniment_findings::{Ledger, Proof, Source as _};
 use muniment_io::shell::quote;
 use muniment_proto::v1::CheckAccessRequest;
 use muniment_proto::v1::check_access_request::Access;
+use muniment_reader::{Ledger, Proof, Source as _};
 
 use crate::RefusalKind::{Invalid, Unknown};
-use crate::Sharing;
 use crate::access::if_offered;
+use crate::{Result, Sharing};
 
 /// The fields by which a grant is chosen.
 const DECIDING: &[&str] = &["data_set", "provider", "consumer", "purpose", "items", "occurred_at"];
 
 impl Sharing<'_> {
     /// The grant that `auto` stands for.
-    pub(super) async fn automatic_citation(&self, record: &Record) -> anyhow::Result<LeafIndex> {
+    pub(super) async fn automatic_citation(&self, record: &Record) -> Result<LeafIndex> {
         let remedy = "no grant of this data is between the record's provider and consumer: correct those first, \
                       give the number of the grant under which the provider passed it on, or give `none`";
         self.best_grant(record).await?.ok_or_else(|| Unknown.because(remedy))
@@ -41,7 +41,7 @@ impl Sharing<'_> {
         leaf: LeafIndex,
         field: &str,
         mut record: Record,
-    ) -> anyhow::Result<Vec<String>> {
+    ) -> Result<Vec<String>> {
         let unchanged = record.clone();
         let Some(
             Body::AccessExecuted(AccessExecuted { provider, data_set, authorisation, .. })
@@ -81,7 +81,7 @@ impl Sharing<'_> {
     }
 
     /// The grant that covers a report, or else the closest. The cited one stays unless it is worse.
-    async fn best_grant(&self, record: &Record) -> anyhow::Result<Option<LeafIndex>> {
+    async fn best_grant(&self, record: &Record) -> Result<Option<LeafIndex>> {
         let (cited, access) = match record.body.clone() {
             Some(Body::AccessExecuted(body)) => (body.authorisation, Access::AccessExecuted(body)),
             Some(Body::DataDelivered(body)) => (body.authorisation, Access::DataDelivered(body)),

@@ -3,11 +3,11 @@
 use muniment_core::UnixMillis;
 use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::Time;
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 
 use super::Request;
 use crate::RefusalKind::Invalid;
-use crate::Sharing;
+use crate::{Result, Sharing};
 
 /// The field's path.
 pub(super) const OCCURRED_AT: &str = "occurred_at";
@@ -15,7 +15,7 @@ const MINUTE_MS: u64 = 60_000;
 
 impl Sharing<'_> {
     /// The start that moves `old` to the typed time. Fails if readers would then judge another span.
-    pub(super) fn right_start(&self, request: &Request, typed: &str, old: Time) -> anyhow::Result<u64> {
+    pub(super) fn right_start(&self, request: &Request, typed: &str, old: Time) -> Result<u64> {
         let wanted = (request.read_span)(typed)
             .map_err(|why| Invalid.because(format!("{OCCURRED_AT} cannot be {typed:?}: {why}")))?;
         if wanted.from_ms > self.now.0 + FUTURE_MS {

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use muniment_core::v1::Record;
 use muniment_core::{Kind, LeafIndex, spelling};
-use muniment_findings::words::{kind_name, time};
-use muniment_findings::{CorrectableField, FieldType};
+use muniment_reader::corrections::{CorrectableField, FieldType};
+use muniment_reader::words::{kind_name, time};
 
 use super::Request;
 use super::span::{OCCURRED_AT, span_in_words};
 use crate::RefusalKind::Invalid;
-use crate::Sharing;
+use crate::{Error, Result, Sharing};
 
 /// The fields that name a party.
 const PARTIES: &[&str] = &[
@@ -36,7 +36,7 @@ impl Sharing<'_> {
         request: &Request,
         field: &CorrectableField,
         current: &Record,
-    ) -> anyhow::Result<String> {
+    ) -> Result<String> {
         let path = &field.path;
         if request.values.len() != 1 && !field.is_list() {
             return Err(Invalid.because(format!("{path} takes one value: put quotes around one with spaces")));
@@ -75,12 +75,7 @@ impl Sharing<'_> {
         Ok(Vec::from_iter(values).join(" "))
     }
 
-    async fn right_text(
-        &self,
-        field: &CorrectableField,
-        typed: &str,
-        old: &[String],
-    ) -> anyhow::Result<String> {
+    async fn right_text(&self, field: &CorrectableField, typed: &str, old: &[String]) -> Result<String> {
         let old_scheme = old.first().and_then(|name| name.split_once(':')).map(|(scheme, _)| scheme);
 
         match (field.name(), old_scheme) {
@@ -97,7 +92,7 @@ impl Sharing<'_> {
         }
     }
 
-    fn right_time(request: &Request, field: &CorrectableField, typed: &str) -> anyhow::Result<String> {
+    fn right_time(request: &Request, field: &CorrectableField, typed: &str) -> Result<String> {
         let is_end = matches!(field.name(), "to_ms" | "due_ms");
         if is_end && typed.is_empty() {
             return Ok(NO_TIME.to_owned());
@@ -110,7 +105,7 @@ impl Sharing<'_> {
         Ok(instant.0.to_string())
     }
 
-    async fn right_leaf(&self, field: &CorrectableField, typed: &str) -> anyhow::Result<String> {
+    async fn right_leaf(&self, field: &CorrectableField, typed: &str) -> Result<String> {
         let leaf = LeafIndex(typed.parse().map_err(|_| misfit(field, typed))?);
         let kind = self.record_at(leaf).await?.stub.kind;
 
@@ -138,7 +133,7 @@ impl Sharing<'_> {
 }
 
 /// The refusal of a value that readers would ignore.
-pub(super) fn misfit(field: &CorrectableField, value: &str) -> anyhow::Error {
+pub(super) fn misfit(field: &CorrectableField, value: &str) -> Error {
     let is_limited_by_grants = matches!(&*field.path, "purpose" | "items");
     if is_limited_by_grants && value.trim().is_empty() {
         let why = "cannot be removed, because it is compared with the grant: give the right value";

@@ -6,14 +6,14 @@ use muniment_core::v1::{
     AuthorisationSuspended, Leaf, Period,
 };
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 use muniment_state_machine::state::period;
 
 use super::{Changes, Grant, GrantFilter};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::application::{Application, ApplicationFilter};
 use crate::history::records;
-use crate::{Draft, Sharing, Warning};
+use crate::{Draft, Result, Sharing, Warning};
 
 /// A change to whether a grant is in force.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a name is unknown, the data is not the caller's to grant, or the same grant exists already.
-    pub async fn grant(&self, grantee: &str, changes: Changes) -> anyhow::Result<Draft> {
+    pub async fn grant(&self, grantee: &str, changes: Changes) -> Result<Draft> {
         let valid = Some(Period { from_ms: self.now.0, to_ms: 0 });
         let blank = AuthorisationGranted { grantee: self.party(grantee)?, valid, ..Default::default() };
         let terms = self.change_terms(blank, changes).await?;
@@ -49,7 +49,7 @@ impl Sharing<'_> {
             waiting.extend((waiting.len() < WARNED_MAX).then(|| application.leaf()));
             Ok(())
         };
-        Box::pin(self.each_application(filter, note)).await?;
+        Box::pin(self.each_application::<crate::Error>(filter, note)).await?;
 
         for leaf in waiting {
             let text = format!("this does not answer application {leaf}, which still waits");
@@ -68,7 +68,7 @@ impl Sharing<'_> {
         changes: Changes,
         effective: Option<UnixMillis>,
         reason: String,
-    ) -> anyhow::Result<Draft> {
+    ) -> Result<Draft> {
         self.ensure_grantor(grant)?;
         let leaf = grant.leaf();
         let effective = effective.unwrap_or(grant.now);
@@ -124,7 +124,7 @@ impl Sharing<'_> {
         step: Step,
         effective: Option<UnixMillis>,
         reason: String,
-    ) -> anyhow::Result<Draft> {
+    ) -> Result<Draft> {
         self.ensure_grantor(grant)?;
         ensure_possible(grant, step, effective.map_or(grant.now, |time| time.max(grant.now)))?;
 
@@ -155,7 +155,7 @@ impl Sharing<'_> {
         Ok(draft)
     }
 
-    pub(crate) async fn draft_grant(&self, terms: AuthorisationGranted) -> anyhow::Result<Draft> {
+    pub(crate) async fn draft_grant(&self, terms: AuthorisationGranted) -> Result<Draft> {
         if self.is_same_party(&terms.grantor, &terms.grantee) {
             return Err(Invalid.coded(
                 "own_data",
@@ -182,7 +182,7 @@ impl Sharing<'_> {
     }
 
     /// The grants that give the same grantee any of the same data sets.
-    async fn parallel_to(&self, terms: &AuthorisationGranted) -> anyhow::Result<Vec<Grant>> {
+    async fn parallel_to(&self, terms: &AuthorisationGranted) -> Result<Vec<Grant>> {
         let mut grants = Vec::new();
 
         for data_set in &terms.data_sets {
@@ -198,7 +198,7 @@ impl Sharing<'_> {
         Ok(grants)
     }
 
-    fn ensure_grantor(&self, grant: &Grant) -> anyhow::Result<()> {
+    fn ensure_grantor(&self, grant: &Grant) -> Result<()> {
         self.ensure_is(grant.dossier.provider_bureau, &format!("change grant {}", grant.leaf()))?;
 
         if grant.is_revoked() {
@@ -236,7 +236,7 @@ fn warn_of_parallel(grants: &[Grant], except: Option<LeafIndex>) -> impl Iterato
 }
 
 /// Says in a dry run, and in plainer words, what the rules would refuse.
-fn ensure_possible(grant: &Grant, step: Step, from: UnixMillis) -> anyhow::Result<()> {
+fn ensure_possible(grant: &Grant, step: Step, from: UnixMillis) -> Result<()> {
     let last = grant.authorisation.suspensions.last().map(|suspension| &suspension.period);
     let open_from = last.filter(|last| last.until == period::Period::ALWAYS.until).map(|last| last.from);
     let resumed_from = last.filter(|_| open_from.is_none()).map(|last| last.until);

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use muniment_core::UnixMillis;
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::{AuthorisationGranted, Period};
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 
 use crate::RefusalKind::Invalid;
-use crate::Sharing;
 use crate::catalogue::{ensure_shared, item_codes};
 use crate::limits::{DATA_SETS_MAX, distinct};
 use crate::names::codes;
+use crate::{Result, Sharing};
 
 /// Authorisation terms, with names as they were typed. Whatever is absent stays as it was.
 #[derive(Clone, Debug, Default)]
@@ -44,7 +44,7 @@ impl Sharing<'_> {
         &self,
         mut terms: AuthorisationGranted,
         changes: Changes,
-    ) -> anyhow::Result<AuthorisationGranted> {
+    ) -> Result<AuthorisationGranted> {
         terms.data_sets = self.change_data_sets(terms.data_sets, &changes).await?;
 
         let entries = self.entries_of(&terms.data_sets).await?;
@@ -84,7 +84,7 @@ impl Sharing<'_> {
         })
     }
 
-    async fn change_data_sets(&self, known: Vec<String>, changes: &Changes) -> anyhow::Result<Vec<String>> {
+    async fn change_data_sets(&self, known: Vec<String>, changes: &Changes) -> Result<Vec<String>> {
         let own = Some(self.bureau()?);
         let mut data_sets = BTreeSet::from_iter(known);
 
@@ -104,7 +104,7 @@ impl Sharing<'_> {
         Ok(Vec::from_iter(data_sets))
     }
 
-    pub(crate) fn ensure_period(&self, period: Period) -> anyhow::Result<()> {
+    pub(crate) fn ensure_period(&self, period: Period) -> Result<()> {
         if period.to_ms == 0 || period.from_ms < period.to_ms {
             return Ok(());
         }

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceRevoked, LicenceSuspended};
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 use muniment_state_machine::state::period::Period;
 
 use super::{Licence, is_cancelled, stated, typed_period};
 use crate::RefusalKind::Invalid;
 use crate::history::body;
-use crate::{Draft, Sharing};
+use crate::{Draft, Result, Sharing};
 
 const NOT_EARLIER: &str = "it takes effect when it is recorded, not earlier";
 
@@ -26,7 +26,7 @@ impl Sharing<'_> {
         from: Option<UnixMillis>,
         until: Option<UnixMillis>,
         reason: &str,
-    ) -> anyhow::Result<Draft> {
+    ) -> Result<Draft> {
         self.require_licence_rules().await?;
         licence.ensure_unrevoked()?;
         let period = typed_period(from.unwrap_or(licence.now), until)?;
@@ -57,7 +57,7 @@ impl Sharing<'_> {
         licence: &Licence,
         at: Option<UnixMillis>,
         reason: &str,
-    ) -> anyhow::Result<Vec<Draft>> {
+    ) -> Result<Vec<Draft>> {
         self.require_licence_rules().await?;
         licence.ensure_unrevoked()?;
         let at = at.unwrap_or(licence.now);
@@ -94,7 +94,7 @@ impl Sharing<'_> {
         licence: &Licence,
         effective: Option<UnixMillis>,
         reason: &str,
-    ) -> anyhow::Result<Draft> {
+    ) -> Result<Draft> {
         licence.ensure_unrevoked()?;
 
         let from = effective.unwrap_or(licence.now);

@@ -4,13 +4,13 @@ use muniment_core::tag::{KeyError, Person, TagKeys, Year};
 use muniment_core::v1::LicenceIssued;
 use muniment_core::v1::record::Body;
 use muniment_core::{UnixMillis, spelling};
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 use muniment_state_machine::rules::{Holder, LICENCE_HOLDERS_MAX};
 use muniment_state_machine::state::period::Period;
 
 use super::{EXPIRED, Licence, Number, stated, typed_period};
 use crate::RefusalKind::{Invalid, Unknown};
-use crate::{Draft, Sharing};
+use crate::{Draft, Error, Result, Sharing};
 
 /// A shorter identifier could be part of a licence's number by chance.
 const EXPOSED_BYTES_MIN: usize = 8;
@@ -44,7 +44,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the input is invalid, the number is taken, or a new term would lift a suspension.
-    pub async fn issue_licence(&self, issue: &Issue, keys: &TagKeys) -> anyhow::Result<Vec<Draft>> {
+    pub async fn issue_licence(&self, issue: &Issue, keys: &TagKeys) -> Result<Vec<Draft>> {
         self.require_licence_rules().await?;
         issue.check_holders()?;
         let valid = typed_period(issue.from, issue.until)?;
@@ -99,7 +99,7 @@ impl Sharing<'_> {
 }
 
 impl Issue {
-    fn check_holders(&self) -> anyhow::Result<()> {
+    fn check_holders(&self) -> Result<()> {
         if !(1..=LICENCE_HOLDERS_MAX).contains(&self.holders.len()) {
             return Err(Invalid.because(format!(
                 "give 1 to {LICENCE_HOLDERS_MAX} holders on stdin, one SCHEME:VALUE a line"
@@ -137,7 +137,7 @@ impl Issue {
 }
 
 impl Licence {
-    fn taken(&self, how: &str) -> anyhow::Error {
+    fn taken(&self, how: &str) -> Error {
         self.conflict(&format!(
             "is issued already, {how} (leaf {}): check the number. To change that licence, use `muniment \
              licence renew`, or --new-term with a later --from",
@@ -147,7 +147,7 @@ impl Licence {
 
     /// All recorded holders must be listed too. Otherwise a mistyped number would add a holder to a stranger's
     /// licence.
-    fn lacking_holders<'a>(&self, listed: &[&'a Person], keys: &TagKeys) -> anyhow::Result<Vec<&'a Person>> {
+    fn lacking_holders<'a>(&self, listed: &[&'a Person], keys: &TagKeys) -> Result<Vec<&'a Person>> {
         let mut lacking = listed.to_vec();
 
         for holder in &self.newest().holders {
@@ -168,7 +168,7 @@ impl Licence {
         holder: &Holder,
         persons: &[&'a Person],
         keys: &TagKeys,
-    ) -> anyhow::Result<Option<&'a Person>> {
+    ) -> Result<Option<&'a Person>> {
         let issue = self.decisions.iter().find(|found| found.leaf == holder.issue);
         let occurred = issue.and_then(|found| found.record.as_ref()?.occurred_at);
         let Some(year) = occurred.and_then(|time| Year::of(UnixMillis(time.from_ms))) else {
@@ -185,7 +185,7 @@ impl Licence {
 
     /// A new term is free of earlier suspensions and revocations. Refuses one that would cancel any that is running
     /// or scheduled, except a revocation in effect, and returns warnings of the rest.
-    fn check_new_term(&self, valid: &Period) -> anyhow::Result<Vec<String>> {
+    fn check_new_term(&self, valid: &Period) -> Result<Vec<String>> {
         let term = self.newest();
         let latest_start =
             if term.revoked_from.is_some() { term.start } else { term.start.max(term.valid.from) };
@@ -222,6 +222,6 @@ impl Licence {
     }
 }
 
-fn unusable_key(error: KeyError) -> anyhow::Error {
+fn unusable_key(error: KeyError) -> Error {
     Invalid.because(format!("cannot tag the holder: {error}"))
 }

@@ -4,13 +4,13 @@ use muniment_client::{LedgerRecord, LicenceCheck, LicenceCheckOptions, LicenceSt
 use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Question, Record};
-use muniment_findings::licences::{LICENCE_DECISIONS, decided_licence};
-use muniment_findings::{Ledger, Proof, Source as _, is_not_permitted};
-use muniment_state_machine::rules::replay_licence;
+use muniment_reader::licence_records::decided_licence;
+use muniment_reader::{Ledger, Proof, Source as _};
+use muniment_state_machine::rules::{LICENCE_DECISIONS, replay_licence};
 
 use super::{Licence, Number};
 use crate::RefusalKind::{NotPermitted, Unknown};
-use crate::Sharing;
+use crate::{Result, Sharing};
 
 /// What the caller can learn about a licence.
 #[derive(Clone, Debug)]
@@ -26,7 +26,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If a call fails.
-    pub async fn licence_state(&self, issuer: &String, number: &String) -> anyhow::Result<LicenceState> {
+    pub async fn licence_state(&self, issuer: &String, number: &String) -> Result<LicenceState> {
         // An unknown licence can have records, if another bureau made them before the name had an owner.
         let LicenceCheck { status, judged_at, .. } = self.check_licence(issuer, number).await?;
         if status == LicenceStatus::Unknown {
@@ -42,7 +42,7 @@ impl Sharing<'_> {
         issuer: &String,
         number: &String,
         judged_at: UnixMillis,
-    ) -> anyhow::Result<Option<Licence>> {
+    ) -> Result<Option<Licence>> {
         let decisions = Box::pin(self.licence_decisions(issuer, number)).await?;
         let now = decisions.last().map_or(judged_at, |last| judged_at.max(last.stub.accepted_at));
         let readable =
@@ -62,7 +62,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the issuer or the number is unknown, or the licence is another bureau's.
-    pub async fn own_licence(&self, issuer: Option<&str>, number: &Number) -> anyhow::Result<Licence> {
+    pub async fn own_licence(&self, issuer: Option<&str>, number: &Number) -> Result<Licence> {
         let issuer = self.own_party(issuer)?;
 
         self.find_licence(&issuer, number).await?.ok_or_else(|| {
@@ -75,11 +75,7 @@ impl Sharing<'_> {
         })
     }
 
-    pub(super) async fn find_licence(
-        &self,
-        issuer: &String,
-        number: &Number,
-    ) -> anyhow::Result<Option<Licence>> {
+    pub(super) async fn find_licence(&self, issuer: &String, number: &Number) -> Result<Option<Licence>> {
         for spelled in number.spellings() {
             let LicenceState { status, mut licence } = self.licence_state(issuer, spelled).await?;
 
@@ -102,7 +98,7 @@ impl Sharing<'_> {
         Ok(None)
     }
 
-    async fn check_licence(&self, issuer: &str, number: &str) -> anyhow::Result<LicenceCheck> {
+    async fn check_licence(&self, issuer: &str, number: &str) -> Result<LicenceCheck> {
         let used = LicenceUsed {
             licence: number.to_owned(),
             issuer: issuer.to_owned(),
@@ -116,7 +112,7 @@ impl Sharing<'_> {
     }
 
     /// The decisions that the caller may read, in the order of their leaves.
-    async fn licence_decisions(&self, issuer: &String, number: &String) -> anyhow::Result<Vec<LedgerRecord>> {
+    async fn licence_decisions(&self, issuer: &String, number: &String) -> Result<Vec<LedgerRecord>> {
         let mut decisions = Vec::new();
         let mut add = |found: &LedgerRecord| {
             let is_wanted = decided_licence(found)
@@ -136,7 +132,7 @@ impl Sharing<'_> {
         // An ordinary bureau may ask only by a name that it owns, or for its own records.
         match ledger.scan(by_issuer, &mut add).await {
             Ok(_) => {}
-            Err(error) if !is_not_permitted(&error) => return Err(error),
+            Err(error) if !error.is_not_permitted() => return Err(error.into()),
             Err(_) if self.parties.owner(issuer).is_some() => return Ok(Vec::new()),
             Err(_) => {
                 ledger.scan(Question { submitters: vec![self.bureau()?.0], ..question }, &mut add).await?;

@@ -6,13 +6,13 @@
 use muniment_core::UnixMillis;
 use muniment_core::v1::LicenceChanged;
 use muniment_core::v1::record::Body;
-use muniment_findings::words::time;
+use muniment_reader::words::time;
 use muniment_state_machine::state::period::Period;
 
 use super::{EXPIRED, Licence, stated, typed_period};
 use crate::RefusalKind::Invalid;
 use crate::history::body;
-use crate::{Draft, Sharing};
+use crate::{Draft, Result, Sharing};
 
 /// What a renewal changes. `None` keeps a value.
 #[derive(Clone, Copy, Debug, Default)]
@@ -34,7 +34,7 @@ impl Sharing<'_> {
     ///
     /// # Errors
     /// If the licence is revoked, the dates do not fit its validity, or nothing would change.
-    pub async fn renew_licence(&self, licence: &Licence, renewal: Renewal) -> anyhow::Result<Draft> {
+    pub async fn renew_licence(&self, licence: &Licence, renewal: Renewal) -> Result<Draft> {
         self.require_licence_rules().await?;
         licence.ensure_unrevoked()?;
         let term = licence.newest();
@@ -68,7 +68,7 @@ impl Sharing<'_> {
 }
 
 impl Renewal {
-    fn validity(&self, licence: &Licence) -> anyhow::Result<Period> {
+    fn validity(&self, licence: &Licence) -> Result<Period> {
         let old = &licence.newest().valid;
         let typed = typed_period(self.from.unwrap_or(old.from), self.until.unwrap_or(Some(old.until)))?;
         let refuse = |problem: &str| Err(Invalid.because(format!("{} {problem}", licence.number)));

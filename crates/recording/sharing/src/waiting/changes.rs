@@ -1,11 +1,11 @@
 //! What other bureaus have done to the grants that a bureau holds.
 
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_findings::RECENT_DAYS;
+use muniment_reader::RECENT_DAYS;
 
 use super::Agenda;
 use crate::grant::{Grant, GrantFilter};
-use crate::{Event, Sharing};
+use crate::{Event, Result, Sharing};
 
 const RECENT_MS: u64 = RECENT_DAYS * 24 * 60 * 60 * 1_000;
 
@@ -41,7 +41,7 @@ impl GrantChange {
 }
 
 impl Sharing<'_> {
-    pub(super) async fn grant_changes(&self, agenda: &mut dyn Agenda) -> anyhow::Result<()> {
+    pub(super) async fn grant_changes(&self, agenda: &mut dyn Agenda) -> Result<()> {
         let own = Some(self.bureau()?);
         let changed_since = Some(UnixMillis(self.now.0.saturating_sub(RECENT_MS)));
         let held = GrantFilter { holder_bureau: own, changed_since, ..GrantFilter::default() };
@@ -64,7 +64,7 @@ impl Sharing<'_> {
             let mut news = changes.filter(|change| change.is_near(self.now) || change.is_scheduled(self.now));
             news.try_for_each(|change| agenda.add_change(change))
         };
-        self.each_grant(held, add_changes).await
+        self.each_grant::<crate::Error>(held, add_changes).await
     }
 }
 

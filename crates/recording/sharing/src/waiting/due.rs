@@ -2,7 +2,7 @@
 
 use chrono::NaiveDate;
 use muniment_core::UnixMillis;
-use muniment_findings::words::local;
+use muniment_reader::words::local;
 
 use crate::calendar::{Calendar, YearBasis};
 

@@ -13,12 +13,12 @@ use crate::application::{Application, ApplicationFilter};
 use crate::calendar::Calendar;
 use crate::objection::Objection;
 use crate::recall::Recall;
-use crate::{Event, Sharing};
+use crate::{Event, Result, Sharing};
 
 const MAYBE_UNANSWERABLE: &str =
     " (not one of your entries, so it may be answerable only after the upgrade to rules version 5)";
 
-type AddTask<'a> = &'a mut (dyn FnMut(Task) -> anyhow::Result<()> + Send);
+type AddTask<'a> = &'a mut (dyn FnMut(Task) -> Result<()> + Send);
 
 impl Sharing<'_> {
     pub(super) async fn applications_to_decide(
@@ -26,7 +26,7 @@ impl Sharing<'_> {
         calendar: &Calendar,
         deadlines: Deadlines,
         add: AddTask<'_>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let filter = ApplicationFilter {
             provider_bureau: Some(self.bureau()?),
             waiting_only: true,
@@ -57,7 +57,7 @@ impl Sharing<'_> {
         &self,
         application: &Application,
         histories: &mut BTreeMap<LeafIndex, Vec<Event>>,
-    ) -> anyhow::Result<bool> {
+    ) -> Result<bool> {
         for entry in &application.entries {
             let has_changed = entry.dossier.later.last().is_some_and(|last| last.leaf > application.leaf());
             let class = if has_changed {
@@ -82,13 +82,13 @@ impl Sharing<'_> {
         calendar: &Calendar,
         deadlines: Deadlines,
         add: AddTask<'_>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<()> {
         let own = self.bureau()?;
         let request = ListDossiersRequest { provider_bureau: own.0, open_only: true, ..Default::default() };
         let mut pages = self.pages(Kind::ObjectionRaised, request, usize::MAX);
 
         while let Some(page) = pages.next().await? {
-            let objections = page.into_iter().map(Objection::of).collect::<anyhow::Result<Vec<_>>>()?;
+            let objections = page.into_iter().map(Objection::of).collect::<Result<Vec<_>>>()?;
             let doubtful = self.maybe_unanswerable(&objections).await?;
 
             for objection in &objections {
@@ -112,7 +112,7 @@ impl Sharing<'_> {
     /// The data sets about which the rules may refuse the caller's answer.
     ///
     /// Before version 5 they do so for another bureau's entry. That is withheld, so it looks like no entry at all.
-    async fn maybe_unanswerable(&self, objections: &[Objection]) -> anyhow::Result<BTreeSet<String>> {
+    async fn maybe_unanswerable(&self, objections: &[Objection]) -> Result<BTreeSet<String>> {
         let named = objections.iter().map(|objection| objection.raised.data_set.clone());
         let mut codes: BTreeSet<String> = named.filter(|code| !code.is_empty()).collect();
         if codes.is_empty() {
@@ -132,11 +132,7 @@ impl Sharing<'_> {
         Ok(codes)
     }
 
-    pub(super) async fn recalls_to_confirm(
-        &self,
-        calendar: &Calendar,
-        add: AddTask<'_>,
-    ) -> anyhow::Result<()> {
+    pub(super) async fn recalls_to_confirm(&self, calendar: &Calendar, add: AddTask<'_>) -> Result<()> {
         let own = self.bureau()?;
         let open = ListDossiersRequest { open_only: true, ..Default::default() };
         let received = ListDossiersRequest { consumer_bureau: own.0, ..open.clone() };
@@ -155,7 +151,7 @@ impl Sharing<'_> {
         Ok(())
     }
 
-    async fn recall_task(&self, recall: &Recall, calendar: &Calendar) -> anyhow::Result<Task> {
+    async fn recall_task(&self, recall: &Recall, calendar: &Calendar) -> Result<Task> {
         let grant = self.recalled_grant(recall).await?;
         let data_sets = grant.map(|grant| grant.terms().data_sets.clone()).unwrap_or_default();
         let data = if data_sets.is_empty() { "data".to_owned() } else { data_sets.join(", ") };

@@ -8,8 +8,10 @@ use std::time::Duration;
 use anyhow::ensure;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::{Bureaus, Need, Source as _, Waiting, WithStore};
+use muniment_findings::Waiting;
+use muniment_findings_cache::{Need, WithStore};
 use muniment_io::{console, now};
+use muniment_reader::{Bureaus, Source as _};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -18,6 +20,7 @@ use super::{Page, exposition};
 use crate::commands::stale;
 use crate::commands::store::FollowerStatus;
 use crate::commands::waiting::DeadlineArguments;
+use crate::failure;
 
 /// Its loops fail only if they cannot print.
 pub(super) struct Polling<'a> {
@@ -51,7 +54,7 @@ impl Polling<'_> {
                 console::note(format_args!("write {}: {error}; a restart will read more", cache.display()))?;
             }
 
-            self.show_findings(read).await?;
+            self.show_findings(read.map_err(Into::into)).await?;
             tokio::time::sleep(self.interval).await;
         }
     }
@@ -84,10 +87,10 @@ impl Polling<'_> {
 
         // A direct read would take as long as the follower's rebuild, and slow it down.
         ensure!(
-            source.store().is_some(),
+            source.store.is_some(),
             "the store cannot be checked against the ledger, or is being rebuilt"
         );
-        Waiting::read(&source, self.bureau, UnixMillis(0)).await
+        Ok(source.waiting(self.bureau).await?)
     }
 
     async fn poll_waiting(&self, metrics: &mut WaitingMetrics) -> std::io::Result<()> {
@@ -103,7 +106,8 @@ impl Polling<'_> {
             Err(_) if self.is_ledger_empty().await => Waiting::none(self.name()),
             Err(error) => {
                 return console::note(format_args!(
-                    "the findings were not read, and the counts are old: {error:#}"
+                    "the findings were not read, and the counts are old: {}",
+                    failure::message(&error)
                 ));
             }
         };

@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use chrono::Local;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
-use muniment_findings::RECENT_DAYS;
+use muniment_reader::RECENT_DAYS;
 use muniment_sharing::calendar::YearBasis;
 use muniment_sharing::waiting::{Agenda, GrantChange, Task, TaskKind};
 
 use super::gauge;
 use crate::commands::waiting::{self, DeadlineArguments};
+use crate::failure;
 
 pub(super) enum WaitingMetrics {
     Unread,
@@ -21,7 +22,9 @@ impl WaitingMetrics {
     /// Reads again. Returns what to log.
     pub(super) async fn poll(&mut self, client: &Client, deadlines: DeadlineArguments) -> Option<String> {
         let read = self.read(client, deadlines).await;
-        read.unwrap_or_else(|error| Some(format!("what waits for a reply was not read: {error:#}")))
+        read.unwrap_or_else(|error| {
+            Some(format!("what waits for a reply was not read: {}", failure::message(&error)))
+        })
     }
 
     async fn read(
@@ -56,12 +59,12 @@ struct Counts {
 }
 
 impl Agenda for Counts {
-    fn add_task(&mut self, task: Task) -> anyhow::Result<()> {
+    fn add_task(&mut self, task: Task) -> muniment_sharing::Result<()> {
         *self.tasks.entry([task.kind.name(), task.state(self.now)]).or_default() += 1;
         Ok(())
     }
 
-    fn add_change(&mut self, change: GrantChange) -> anyhow::Result<()> {
+    fn add_change(&mut self, change: GrantChange) -> muniment_sharing::Result<()> {
         *self.changes.entry(change.event.action).or_default() += u64::from(change.is_near(self.now));
         Ok(())
     }

@@ -6,12 +6,12 @@ use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_import::{Counts, Job, LicenceForecast, LicencePreview, no_rows_message};
 use muniment_io::console;
-use muniment_log_parser::event::{self, WITHHELD};
-use muniment_log_parser::{Import, IntakeError, Mapping, Row, RowError, Rows};
+use muniment_log_parser::event::WITHHELD;
+use muniment_log_parser::{Import, IntakeError, Mapping, Row, RowError, Rows, event};
 
 use super::progress::Bar;
 use crate::exit::Exit;
-use crate::proto_json;
+use crate::{failure, proto_json};
 
 const PRINTED: u64 = 3;
 /// How long a dry run waits for the rules version.
@@ -30,7 +30,7 @@ pub(super) async fn run(client: &Client, mut job: Job) -> anyhow::Result<Exit> {
         let compared = LicencePreview::with_ledger(client, &job, &Bar::new()).await;
         match compared {
             Ok(licences) => return preview(&job, Some(licences)),
-            Err(error) => console::note(format_args!("an import would fail: {error:#}"))?,
+            Err(error) => console::note(format_args!("an import would fail: {}", failure::message(&error)))?,
         }
     }
     preview(&job, Some(LicencePreview::without_ledger(client, &job)?))

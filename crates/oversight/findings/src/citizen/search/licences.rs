@@ -10,12 +10,14 @@ use muniment_core::Kind;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
+use muniment_reader::Result;
+use muniment_reader::licence_records::decided_licence;
+use muniment_reader::reads::of_kinds;
 
 use super::{Records, Search, body};
 use crate::citizen::licence_terms::LicenceTerms;
 use crate::citizen::start_ms;
-use crate::licences::{LicenceKey, decided_licence};
-use crate::read::of_kinds;
+use crate::licences::LicenceKey;
 
 /// The kinds that say who held a licence when, and who used it.
 const KINDS: [Kind; 4] = [Kind::LicenceIssued, Kind::LicenceChanged, Kind::LicenceUsed, Kind::Disclosed];
@@ -23,11 +25,7 @@ const KINDS: [Kind; 4] = [Kind::LicenceIssued, Kind::LicenceChanged, Kind::Licen
 impl Search<'_, '_> {
     /// The uses of the person's licences while the person held them. `tagged` are the bureau's records that name
     /// the person.
-    pub(super) async fn licence_uses(
-        &mut self,
-        tagged: &Records,
-        tags: &[Vec<u8>],
-    ) -> anyhow::Result<Records> {
+    pub(super) async fn licence_uses(&mut self, tagged: &Records, tags: &[Vec<u8>]) -> Result<Records> {
         let mut issues = tagged.clone();
         issues.retain(|_, found| matches!(body(found), Some(Body::LicenceIssued(_))));
         let held: BTreeSet<_> = issues.values().filter_map(|issue| self.decided_key(issue)).collect();
@@ -61,7 +59,7 @@ impl Search<'_, '_> {
     }
 
     /// The bureau's own records with these licences' numbers, also the disclosed ones.
-    async fn own_records_of(&mut self, held: &BTreeSet<LicenceKey>) -> anyhow::Result<Records> {
+    async fn own_records_of(&mut self, held: &BTreeSet<LicenceKey>) -> Result<Records> {
         let numbers: Vec<_> = held.iter().map(|key| key.number.clone()).collect();
 
         let found = self.by(&numbers, |licences| Question { licences, ..of_kinds(&KINDS) }).await?;
@@ -69,7 +67,7 @@ impl Search<'_, '_> {
     }
 
     /// Every bureau's open records of these licences. Only the owner of the issuer's name may ask for them.
-    async fn all_records_of(&mut self, held: &BTreeSet<LicenceKey>) -> anyhow::Result<Records> {
+    async fn all_records_of(&mut self, held: &BTreeSet<LicenceKey>) -> Result<Records> {
         let mut by_issuer: BTreeMap<&String, Vec<String>> = BTreeMap::new();
         for LicenceKey { issuer, number } in held {
             if self.reader.context.owners.is_owner(self.bureau, issuer) {
@@ -96,7 +94,7 @@ impl Search<'_, '_> {
 
     /// The confidential issues and changes of these licences. They are never shown, but without them a former holder
     /// would see the next one's uses.
-    async fn confidential_terms_of(&self, held: &BTreeSet<LicenceKey>) -> anyhow::Result<Vec<LedgerRecord>> {
+    async fn confidential_terms_of(&self, held: &BTreeSet<LicenceKey>) -> Result<Vec<LedgerRecord>> {
         let mut records = Vec::new();
         let mut add = |found: &LedgerRecord| {
             if self.decided_key(found).is_some_and(|key| held.contains(&key)) {

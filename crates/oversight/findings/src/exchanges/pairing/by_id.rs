@@ -128,7 +128,7 @@ fn without_repeats(reports: Vec<Report>) -> Vec<Report> {
     distinct
 }
 
-pub(crate) fn is_near(one: &Report, other: &Report) -> bool {
+pub fn is_near(one: &Report, other: &Report) -> bool {
     one.distance_ms(other) <= margin_ms(one.is_delivery)
 }
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
 
-use crate::DAY_MS;
+use muniment_reader::{DAY_MS, Spool};
+
 use crate::exchanges::days::{DaySet, Days};
 use crate::exchanges::other_ids;
 use crate::exchanges::report::Report;
-use crate::spool::Spool;
 
 /// What stays in memory of a report. It sorts reports by ID, parties, time and leaf.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

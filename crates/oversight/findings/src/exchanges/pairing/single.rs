@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::limits::LATE_REPORT_MS;
 use muniment_core::{Kind, UnixMillis};
+use muniment_reader::DAY_MS;
 
-use crate::DAY_MS;
 use crate::exchanges::days::{DaySet, Days, margin_ms};
 use crate::exchanges::exchange::{Exchange, Status};
 use crate::exchanges::report::Report;
-use crate::sum::summed;
+use crate::summed;
 
 /// The caller's view of the ledger, and the current time.
-pub(crate) struct Viewpoint<'a> {
+pub struct Viewpoint<'a> {
     pub(crate) now: UnixMillis,
     /// Whether the caller can read every record that has this name.
     pub(crate) owns: &'a dyn Fn(&str) -> bool,
@@ -37,9 +37,9 @@ impl Viewpoint<'_> {
 
 /// One bureau's withheld records of one kind.
 #[derive(Default)]
-pub(crate) struct Withheld {
+pub struct Withheld {
     /// The days that they are known to touch.
-    pub(crate) days: DaySet,
+    pub days: DaySet,
     /// The days on which spans begin. A stub does not show where one ends.
     pub(crate) span_starts: BTreeSet<u64>,
 }
@@ -49,12 +49,12 @@ type Reported = BTreeMap<(Days, bool, u32), usize>;
 
 /// Who has reported for each side and name that had no owner.
 #[derive(Default)]
-pub(crate) struct Reporters([BTreeMap<String, Reported>; 2]);
+pub struct Reporters([BTreeMap<String, Reported>; 2]);
 
 summed!(Reporters { 0 });
 
 impl Reporters {
-    pub(crate) fn add(&mut self, report: &Report) {
+    pub fn add(&mut self, report: &Report) {
         if report.own().owner_then.is_none() && !report.is_third_party() {
             let counts = self.0[report.side()].entry(report.own().name.clone()).or_default();
             *counts.entry((report.days(), report.is_delivery, report.submitter)).or_default() += 1;
@@ -64,10 +64,10 @@ impl Reporters {
 
 /// What is known of the reports with other IDs.
 #[derive(Default)]
-pub(crate) struct Surroundings {
-    pub(crate) reporters: Reporters,
+pub struct Surroundings {
+    pub reporters: Reporters,
     /// By kind and submitter.
-    pub(crate) withheld: BTreeMap<(u8, u32), Withheld>,
+    pub withheld: BTreeMap<(u8, u32), Withheld>,
 }
 
 impl Surroundings {

@@ -5,20 +5,18 @@ use std::collections::BTreeMap;
 use muniment_core::leaf::Content;
 use muniment_core::limits::FUTURE_MS;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{self, AccessExecuted, Side, Time, Word};
+use muniment_core::v1::{AccessExecuted, Side, Time, Word};
 use muniment_core::{
-    BureauNumber, Hash, Kind, LeafIndex, RetentionClass, RulesVersion, Stub, UnixMillis, Verdict,
+    BureauNumber, Hash, Kind, LeafIndex, RetentionClass, RulesVersion, Stub, UnixMillis, Verdict, v1,
 };
 use muniment_proto::v1::BureauParties;
+use muniment_reader::{Corrections, DAY_MS, Owners, Parties};
 use muniment_state_machine::state::names::PartyList;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::*;
-use crate::DAY_MS;
 use crate::context::Context;
-use crate::corrections::Corrections;
-use crate::names::{Owners, Parties};
 
 const HEFEI: u32 = 1;
 const BOZHOU: u32 = 2;

@@ -1,13 +1,13 @@
 //! One finding of a list, as JSON and CSV.
 
 use muniment_core::{BureauNumber, Kind, UnixMillis, Verdict};
+use muniment_reader::Bureaus;
+use muniment_reader::statement::Statement;
+use muniment_reader::words::{flags, kind_name, time};
 use serde::Serialize;
 
 use crate::finding::{Finding, Reason, ShownBy};
-use crate::names::Bureaus;
 use crate::reports::Element;
-use crate::statement::Statement;
-use crate::words::{flags, kind_name, time};
 
 /// A finding with the corrected values of its record.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
@@ -58,7 +58,7 @@ impl Entry {
         "details",
     ];
 
-    pub(crate) fn new(finding: &Finding, kind: Kind, current: &Statement<'_>) -> Self {
+    pub fn new(finding: &Finding, kind: Kind, current: &Statement<'_>) -> Self {
         let about = finding.values(*current);
         let [provider, consumer] = about.parties.map(str::to_owned);
         Self {

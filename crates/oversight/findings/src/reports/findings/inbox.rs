@@ -1,19 +1,20 @@
-//! A bureau's inbox, from a store or from the ledger.
+//! A bureau's inbox.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::ops::Range;
 
 use muniment_core::{BureauNumber, UnixMillis};
+use muniment_reader::{Bureaus, OnFile as _, Result, Source};
 use serde_json::{Value, json};
 
-use super::{Findings, Selection, Shown};
+use super::{Findings, Selection};
 use crate::cases::AwaitingCase;
 use crate::figures::Span;
 use crate::finding::{Finding, FindingType};
-use crate::names::Bureaus;
-use crate::read::{Reader, Source};
-use crate::store::{Position, Summary, from_store};
+use crate::read::Evaluator;
 use crate::sum::{Sign, Sum as _};
+use crate::summary::{Position, Summary};
 
 /// A row with more findings does not name their records.
 const ROW_LEAVES_MAX: usize = 10_000;
@@ -36,21 +37,9 @@ impl Inbox {
     pub async fn read(
         source: &dyn Source,
         accepted: &Range<UnixMillis>,
-        select: impl Fn(&Bureaus) -> anyhow::Result<Selection>,
-        shown: Shown,
-    ) -> anyhow::Result<Self> {
-        if let Some(store) = source.store() {
-            let selection = select(&store.bureaus)?;
-            let stored = from_store(source, |store| {
-                Findings::stored_of_acceptance(store, accepted, &selection, shown)
-            });
-
-            if let Some(findings) = stored {
-                return Ok(Self { findings, selection, cases: store.cases().to_vec() });
-            }
-        }
-
-        let mut reader = Reader::for_periods(source).await?;
+        select: impl Fn(&Bureaus) -> Result<Selection>,
+    ) -> Result<Self> {
+        let mut reader = Evaluator::for_periods(source).await?;
         let selection = select(&reader.bureaus)?;
         let findings = Box::pin(Findings::read_accepted(&mut reader, accepted, &selection)).await?;
         Ok(Self { findings, selection, cases: reader.awaiting_cases() })
@@ -67,7 +56,7 @@ struct Awaiting {
 }
 
 #[derive(Default)]
-pub(super) struct AwaitingRows {
+pub struct AwaitingRows {
     inbox_of: Option<BureauNumber>,
     rows: BTreeMap<(FindingType, Option<u32>), Awaiting>,
 }
@@ -94,7 +83,7 @@ impl AwaitingRows {
     }
 
     /// The records of a finding's row, if it has one that names them.
-    pub(super) fn leaves(&mut self, finding: &Finding) -> Option<&mut Vec<Position>> {
+    pub fn leaves(&mut self, finding: &Finding) -> Option<&mut Vec<Position>> {
         let row = self.row(finding)?;
         (row.span.count <= ROW_LEAVES_MAX).then_some(&mut row.leaves)
     }
@@ -123,11 +112,12 @@ impl Findings {
     ///
     /// # Errors
     /// If the temporary file fails.
-    pub fn inbox(self, count: usize) -> anyhow::Result<Value> {
+    pub fn inbox(self, count: usize) -> Result<Value> {
         let found = self.shortened(count)?;
 
         let mut json = json!({"basis": found.basis, "reader": found.audience});
-        json["findings"] = serde_json::to_value(found.list())?;
+        json["findings"] =
+            serde_json::to_value(found.list()).map_err(io::Error::from).on_file("list the findings")?;
         json["awaiting"] = found.awaiting.into_json();
         Ok(json)
     }

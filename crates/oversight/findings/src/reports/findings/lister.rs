@@ -4,33 +4,32 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use muniment_core::{Kind, UnixMillis};
+use muniment_reader::statement::Statement;
+use muniment_reader::{Basis, Bureaus, Result, Spool};
 
 use super::inbox::AwaitingRows;
 use super::table::{SharedLine, shared_line};
 use super::{Attention, Entry, Findings, Selection, SortKey, arose_in};
 use crate::figures::{Audience, Figures, Span, States, Subject, Whose, is_counted};
 use crate::finding::{Finding, FindingType, State};
-use crate::names::Bureaus;
-use crate::read::{Basis, Sink};
-use crate::spool::Spool;
-use crate::statement::Statement;
-use crate::store::Summary;
+use crate::read::Sink;
 use crate::sum::{Sign, Sum as _};
+use crate::summary::Summary;
 
-pub(super) struct Lister<'a> {
+pub struct Lister<'a> {
     selection: &'a Selection,
     /// With this period, findings are selected and sorted by acceptance.
-    pub(super) accepted: Option<&'a Range<UnixMillis>>,
+    pub accepted: Option<&'a Range<UnixMillis>>,
     audience: Audience,
     attention: Attention,
     selected: States,
-    pub(super) awaiting: AwaitingRows,
+    pub awaiting: AwaitingRows,
     shared: BTreeMap<SharedLine, Span>,
     listed: Spool<SortKey, Entry>,
 }
 
 impl<'a> Lister<'a> {
-    pub(super) fn new(
+    pub fn new(
         selection: &'a Selection,
         accepted: Option<&'a Range<UnixMillis>>,
         audience: Audience,
@@ -48,7 +47,7 @@ impl<'a> Lister<'a> {
     }
 
     /// Counts some findings that are all like `finding`, and returns whether they are selected.
-    pub(super) fn count(&mut self, finding: &Finding, all: &Summary, is_in_period: bool) -> bool {
+    pub fn count(&mut self, finding: &Finding, all: &Summary, is_in_period: bool) -> bool {
         self.count_attention(finding, all.count, is_in_period);
 
         let is_timely = is_in_period || self.selection.has_returned(finding);
@@ -80,7 +79,7 @@ impl<'a> Lister<'a> {
     }
 
     /// Lists a selected finding.
-    pub(super) fn list(&mut self, entry: &Entry) -> anyhow::Result<()> {
+    pub fn list(&mut self, entry: &Entry) -> Result<()> {
         let finding = &entry.finding;
         let at_ms = if self.accepted.is_some() { finding.accepted_ms } else { finding.occurred_ms };
 
@@ -92,7 +91,7 @@ impl<'a> Lister<'a> {
         self.listed.push(key, entry)
     }
 
-    pub(super) fn finish(self, basis: Basis, bureaus: Bureaus, figures: Figures) -> Findings {
+    pub fn finish(self, basis: Basis, bureaus: Bureaus, figures: Figures) -> Findings {
         let Self { audience, attention, selected, awaiting, shared, listed, .. } = self;
         Findings {
             basis,
@@ -113,7 +112,7 @@ impl Sink for Lister<'_> {
         true
     }
 
-    fn finding(&mut self, finding: &Finding, kind: Kind, about: &Statement<'_>) -> anyhow::Result<()> {
+    fn finding(&mut self, finding: &Finding, kind: Kind, about: &Statement<'_>) -> Result<()> {
         let summary = Summary::of_finding(finding);
         let is_in_period = self.accepted.is_none_or(|period| arose_in(finding, period));
         if !self.count(finding, &summary, is_in_period) {

@@ -3,10 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use muniment_reader::{Result, Spool};
+
 use super::{Entry, Findings, SortKey};
 use crate::figures::Subject;
 use crate::finding::{Finding, State};
-use crate::spool::Spool;
 
 /// Only findings that agree in all of this compete for the places in a list.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -51,14 +52,14 @@ impl Findings {
     ///
     /// # Errors
     /// If the temporary file fails.
-    pub fn by_age(self) -> anyhow::Result<Self> {
+    pub fn by_age(self) -> Result<Self> {
         let mut sorted = Spool::new();
         self.each(|entry| sorted.push(age(&entry.finding), &entry))?;
         Ok(Self { listed: sorted.into(), ..self })
     }
 
     /// Keeps the latest `count` of each group, and as many of its oldest if they are open.
-    pub(super) fn shortened(self, count: usize) -> anyhow::Result<Self> {
+    pub fn shortened(self, count: usize) -> Result<Self> {
         let mut groups = BTreeMap::<Group, Kept>::new();
         self.each_with_position(|position, Entry { finding, .. }| {
             let kept = groups.entry(Group::of(&finding)).or_default();
@@ -77,10 +78,7 @@ impl Findings {
         Ok(Self { listed: shortened.into(), ..self })
     }
 
-    fn each_with_position(
-        &self,
-        mut visit: impl FnMut(u64, Entry) -> anyhow::Result<()>,
-    ) -> anyhow::Result<()> {
+    fn each_with_position(&self, mut visit: impl FnMut(u64, Entry) -> Result<()>) -> Result<()> {
         let mut position = 0;
         self.each(|entry| {
             position += 1;

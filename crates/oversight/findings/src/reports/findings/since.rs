@@ -7,18 +7,20 @@ use muniment_client::LedgerRecord;
 use muniment_core::limits::LATE_REPORT_MS;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_reader::Result;
+use muniment_reader::reads::{get_each, of_kinds, scan_until};
 
 use crate::exchanges::margin_ms;
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::Decision;
-use crate::read::{Reader, of_kinds, scan_until};
+use crate::read::Evaluator;
 
 pub(crate) fn arose_in(finding: &Finding, period: &Range<UnixMillis>) -> bool {
     accepted_to_arise_in(finding, period).contains(&UnixMillis(finding.accepted_ms))
 }
 
 /// A half goes missing a day after its report, and must still reach those who ask since their last look.
-pub(super) fn accepted_to_arise_in(finding: &Finding, period: &Range<UnixMillis>) -> Range<UnixMillis> {
+pub fn accepted_to_arise_in(finding: &Finding, period: &Range<UnixMillis>) -> Range<UnixMillis> {
     let is_missing = finding.kind() == FindingType::Missing && finding.decision().is_none();
     let delay_ms = if is_missing { LATE_REPORT_MS } else { 0 };
     UnixMillis(period.start.0.saturating_sub(delay_ms))..period.end
@@ -27,10 +29,10 @@ pub(super) fn accepted_to_arise_in(finding: &Finding, period: &Range<UnixMillis>
 /// The earliest claimed time that a finding can have if it arose at or after `since`, or has returned to
 /// one of the `deciders`.
 pub(crate) async fn earliest_claimed(
-    reader: &mut Reader<'_>,
+    reader: &mut Evaluator<'_>,
     since: UnixMillis,
     deciders: BTreeSet<BureauNumber>,
-) -> anyhow::Result<UnixMillis> {
+) -> Result<UnixMillis> {
     if since.0 <= LATE_REPORT_MS {
         return Ok(UnixMillis(0));
     }
@@ -44,7 +46,7 @@ pub(crate) async fn earliest_claimed(
 }
 
 /// Looks at the records that were accepted, corrected or decided since a time.
-async fn earliest_touched(reader: &Reader<'_>, since: UnixMillis) -> anyhow::Result<UnixMillis> {
+async fn earliest_touched(reader: &Evaluator<'_>, since: UnixMillis) -> Result<UnixMillis> {
     let from_ms = since.0.saturating_sub(LATE_REPORT_MS);
     let corrections = reader.corrections();
     let deliveries = [Kind::DataDelivered, Kind::DeliveryAcknowledged].map(Kind::number);
@@ -72,17 +74,14 @@ async fn earliest_touched(reader: &Reader<'_>, since: UnixMillis) -> anyhow::Res
         .map(|(leaf, _)| leaf)
         .chain(reader.context.follow_up.decided_since(since))
         .collect();
-    Reader::get_each(reader.source, older, &mut visit).await?;
+    get_each(reader.source, older, &mut visit).await?;
 
     Ok(UnixMillis(earliest_ms))
 }
 
 /// Looks at what a bureau has decided: the corrected reports, and all uses, which late paperwork changes without
 /// naming its record.
-async fn earliest_returned(
-    reader: &mut Reader<'_>,
-    decider: BureauNumber,
-) -> anyhow::Result<Option<UnixMillis>> {
+async fn earliest_returned(reader: &mut Evaluator<'_>, decider: BureauNumber) -> Result<Option<UnixMillis>> {
     let follow_up = &reader.context.follow_up;
     let corrected: BTreeSet<LeafIndex> = reader.corrections().all().map(|(target, _)| target).collect();
     let may_return = |leaf: &LeafIndex, decision: &Decision| {

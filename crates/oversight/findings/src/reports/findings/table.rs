@@ -1,12 +1,12 @@
 //! A list of findings as a table for people.
 
 use muniment_core::{UnixMillis, Verdict};
+use muniment_reader::words::{flags, time};
+use muniment_reader::{Bureaus, Error, Result};
 
 use super::{Entry, Findings};
 use crate::figures::{Span, Subject};
 use crate::finding::{Finding, FindingType, Reason};
-use crate::names::Bureaus;
-use crate::words::{flags, time};
 
 /// What the findings that share a line have in common. The name is empty if a bureau answers for it.
 pub(super) type SharedLine = (Subject, Option<Reason>, String);
@@ -36,7 +36,10 @@ impl Findings {
     ///
     /// # Errors
     /// The first error of `visit`, or of the temporary file.
-    pub fn each_line(&self, mut visit: impl FnMut(Vec<String>) -> anyhow::Result<()>) -> anyhow::Result<()> {
+    pub fn each_line<E: From<Error>>(
+        &self,
+        mut visit: impl FnMut(Vec<String>) -> Result<(), E>,
+    ) -> Result<(), E> {
         let mut shared = self.shared.clone();
 
         self.each(|entry| {
@@ -56,7 +59,7 @@ impl Findings {
 }
 
 /// `None` if a finding needs a line of its own.
-pub(super) fn shared_line(finding: &Finding) -> Option<SharedLine> {
+pub fn shared_line(finding: &Finding) -> Option<SharedLine> {
     let is_singled_out = finding.case.is_some() || finding.is_changed();
     if finding.kind() != FindingType::Missing || is_singled_out {
         return None;

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Question;
 use muniment_core::{Kind, LeafIndex};
+use muniment_reader::reads::{get_each, scan_until};
+use muniment_reader::{Basis, Parties, Result};
 use muniment_state_machine::state::period::Period;
 use serde::Serialize;
 
@@ -12,13 +14,12 @@ use super::uses::User;
 use crate::context::Context;
 use crate::exchanges::Days;
 use crate::grants::Grants;
-use crate::names::Parties;
-use crate::read::{Deferred, Reader, on_days, scan_until};
-use crate::store::Store;
+use crate::known::Known;
+use crate::read::{Deferred, Evaluator, on_days};
 use crate::view::View;
 
 /// The kinds that report a use.
-pub(crate) const USES: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::LicenceUsed];
+pub const USES: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::LicenceUsed];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub(super) struct Use {
@@ -52,7 +53,7 @@ impl<'a> LastUses<'a> {
     }
 
     /// Adds the uses that touch some days. The reader must cover all time.
-    pub(super) async fn read(&mut self, reader: &mut Reader<'_>, days: Days) -> anyhow::Result<()> {
+    pub(super) async fn read(&mut self, reader: &mut Evaluator<'_>, days: Days) -> Result<()> {
         let mut add = |found: &LedgerRecord, view: View, context: &Context| {
             if let Some((user, claimed)) = User::of(found, &view)
                 && let Some(within) = self.window.overlap(&claimed)
@@ -72,19 +73,23 @@ impl<'a> LastUses<'a> {
             deferred.view(found, context)?.map_or(Ok(()), |view| add(found, view, context))
         };
         scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
-        Reader::get_each(reader.source, moved, &mut visit).await?;
+        get_each(reader.source, moved, &mut visit).await?;
 
         reader.finish(deferred, add).await
     }
 
-    /// A store has only each day's last uses. This returns the days that must still be read, because the window
+    /// Only each day's last uses are known. This returns the days that must still be read, because the window
     /// ends before such a use, or begins within one.
-    pub(super) fn add_stored(&mut self, store: &Store, today: &Parties) -> anyhow::Result<BTreeSet<Days>> {
+    pub(super) fn add_known(
+        &mut self,
+        known: &dyn Known,
+        today: &Parties,
+    ) -> Option<(BTreeSet<Days>, Basis)> {
         let days = self.days();
         let mut unsure = BTreeSet::new();
 
-        for day in store.days(days.possible_starts()).rev() {
-            for ((user, ahead), latest) in store.uses(day)?.0 {
+        let basis = known.last_uses(days.possible_starts(), &mut |uses| {
+            for ((user, ahead), latest) in uses.0 {
                 let Some(side) = user.side(self.grants, today) else { continue };
 
                 if latest.start >= self.window.until {
@@ -95,7 +100,7 @@ impl<'a> LastUses<'a> {
                     unsure.insert(Days::one(days.first));
                 }
             }
-        }
-        Ok(unsure)
+        })?;
+        Some((unsure, basis))
     }
 }

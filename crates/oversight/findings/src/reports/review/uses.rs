@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use muniment_client::LedgerRecord;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_reader::Parties;
+use muniment_reader::statement::{CONSUMER, PROVIDER, Statement};
 use muniment_state_machine::state::period::Period;
 
 use crate::grants::{Cited, Grants};
-use crate::names::Parties;
-use crate::packed::packed;
-use crate::statement::{CONSUMER, PROVIDER, Statement};
-use crate::sum::{Sign, Sum, summed};
+use crate::sum::{Sign, Sum};
 use crate::view::{View, Voice};
+use crate::{packed, summed};
 
 /// A party of a use, as it stood when the use was reported.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,9 +25,9 @@ packed!(Named { name, was_submitters, was_open });
 
 /// All that decides for which grant and side a served use counts.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct User {
-    pub(crate) grant: LeafIndex,
-    pub(crate) submitter: u32,
+pub struct User {
+    pub grant: LeafIndex,
+    pub submitter: u32,
     parties: [Named; 2],
     /// `None` if either party may have reported it.
     side: Option<usize>,
@@ -83,9 +83,9 @@ impl User {
 
 /// The latest of one user's uses.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Latest {
+pub struct Latest {
     pub(super) start: UnixMillis,
-    pub(crate) leaf: LeafIndex,
+    pub leaf: LeafIndex,
     /// When the last of them all ended.
     pub(super) end: UnixMillis,
 }
@@ -106,12 +106,12 @@ impl Sum for Latest {
 /// The uses that begin on one day. One that was dated ahead of the clock also has its leaf in its key, so that it
 /// hides no other from a review before its time.
 #[derive(Debug, Default)]
-pub(crate) struct Uses(pub(crate) BTreeMap<(User, Option<LeafIndex>), Latest>);
+pub struct Uses(pub BTreeMap<(User, Option<LeafIndex>), Latest>);
 
 summed!(Uses { 0 });
 
 impl Uses {
-    pub(crate) fn add(&mut self, found: &LedgerRecord, view: &View, now: UnixMillis) {
+    pub fn add(&mut self, found: &LedgerRecord, view: &View, now: UnixMillis) {
         let Some((user, claimed)) = User::of(found, view) else { return };
 
         let ahead = (claimed.from > now).then_some(found.leaf);

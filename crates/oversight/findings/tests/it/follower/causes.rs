@@ -1,7 +1,7 @@
 //! For each cause of change, a history that a follower gets wrong if it overlooks that cause.
 
 use muniment_core::UnixMillis;
-use muniment_findings::Cause;
+use muniment_findings_cache::Cause;
 use serde_json::{Value, json};
 
 use super::following::Following;

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use muniment_core::{BureauNumber, RulesVersion, UnixMillis};
 use muniment_findings::reports::{Selection, Shown};
-use muniment_findings::{Cause, Source as _, WronglyWithheld};
+use muniment_findings_cache::{Cause, WithStore};
+use muniment_reader::Source as _;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -34,7 +35,11 @@ impl Following {
     /// Checks that a read is right without a round, and returns why it did not use the store.
     fn notices_of_read(&self, model: &Model) -> String {
         assert_eq!(
-            difference("", &results(&self.source(model), 0), &results(&model.caller(self.bureau), 0)),
+            difference(
+                "",
+                &results(&self.source(model), 0),
+                &results(&WithStore::direct(model.caller(self.bureau)), 0)
+            ),
             None
         );
         std::mem::take(&mut *self.notices.lock().unwrap()).join("\n")
@@ -91,11 +96,11 @@ fn a_reply_makes_only_its_own_day_and_its_records_dirty() {
     let mut following = Following::filled(BOZHOU, &model);
 
     model.add(BOZHOU, &reply(NOW, "deny missing", single, &[]));
-    let lag = following.source(&model).store().unwrap().lag();
+    let lag = following.source(&model).store.as_ref().unwrap().lag();
     assert_eq!((lag.records_behind, lag.own_records_behind, lag.current), (1, 1, false));
 
     assert_eq!(following.round(&model).unwrap().days_judged, 2);
-    assert!(following.source(&model).store().unwrap().lag().current);
+    assert!(following.source(&model).store.as_ref().unwrap().lag().current);
 }
 
 #[test]
@@ -217,7 +222,9 @@ fn a_wrongly_withheld_half_is_detected_and_makes_no_finding() {
 
         let half = model.exchange("hidden", &cites(grant));
         model.hidden = Some(half);
-        let WronglyWithheld(leaf) = following.round(&model).unwrap_err().downcast().unwrap();
+        let Err(muniment_reader::Error::WronglyWithheld(leaf)) = following.round(&model) else {
+            panic!("it was not noticed")
+        };
         assert_eq!(leaf.0, half);
 
         model.hidden = None;
@@ -261,7 +268,11 @@ fn a_flood_is_listed_as_a_direct_read_lists_it() {
         for shown in [Shown::Latest(70), Shown::Lines] {
             let stored = inbox(&following.source(&model), &accepted, &selection, shown);
             assert_eq!(
-                difference("", &stored, &inbox(&model.caller(BOZHOU), &accepted, &selection, shown)),
+                difference(
+                    "",
+                    &stored,
+                    &inbox(&WithStore::direct(model.caller(BOZHOU)), &accepted, &selection, shown)
+                ),
                 None
             );
         }

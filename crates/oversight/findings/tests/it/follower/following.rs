@@ -6,10 +6,10 @@ use std::sync::{Arc, Mutex};
 use futures::executor::block_on;
 use muniment_client::LedgerRecord;
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::reports::{
-    Cases, Effectiveness, Findings, Inbox, Listed, Reconciliation, Review, ReviewOptions, Selection, Shown,
-};
-use muniment_findings::{Cause, Follower, Need, Progress, Round, Source, State, Waiting, WithStore, words};
+use muniment_findings::reports::{Cases, Inbox, Listed, ReviewOptions, Selection, Shown};
+use muniment_findings::{State, Waiting};
+use muniment_findings_cache::{Cause, Follower, Need, Progress, Round, WithStore};
+use muniment_reader::{Source, words};
 use prost::Message as _;
 use prost_reflect::DynamicMessage;
 use serde_json::{Value, json};
@@ -49,7 +49,7 @@ impl Following {
         Self { follower: following.follower.in_memory(ignored), ..following }
     }
 
-    pub(super) fn round(&mut self, model: &Model) -> anyhow::Result<Round> {
+    pub(super) fn round(&mut self, model: &Model) -> muniment_reader::Result<Round> {
         block_on(self.follower.catch_up(&model.caller(self.bureau), &mut |progress| {
             if let Progress::Rebuilding(reason) = progress {
                 self.rebuilds.push(reason);
@@ -75,35 +75,35 @@ impl Following {
         let stored = results(&self.source(model), seed);
         assert_eq!(*self.notices.lock().unwrap(), [""; 0]);
 
-        difference("", &stored, &results(&model.caller(self.bureau), seed))
+        difference("", &stored, &results(&WithStore::direct(model.caller(self.bureau)), seed))
     }
 }
 
 /// All findings and unmatched exchanges, and one further result.
-pub(super) fn results(source: &dyn Source, seed: u64) -> Value {
+pub(super) fn results(source: &WithStore<Caller<'_>>, seed: u64) -> Value {
     let all = Listed { matched: false, involving: None, count: usize::MAX };
 
     json!({
-        "findings": block_on(Findings::of_period(source, &ALWAYS, &Selection::default(), usize::MAX)).unwrap(),
-        "reconciliation": block_on(Reconciliation::read(source, &ALWAYS, all)).unwrap(),
+        "findings": block_on(source.findings(&ALWAYS, &Selection::default(), usize::MAX)).unwrap(),
+        "reconciliation": block_on(source.reconciliation(&ALWAYS, all)).unwrap(),
         "cases": cases(source),
         "some": some_result(source, &mut Random(seed)),
     })
 }
 
-pub(super) fn cases(source: &dyn Source) -> Value {
-    let Cases { list, has_withheld, bureaus, .. } = block_on(Cases::read(source)).unwrap();
+pub(super) fn cases(source: &WithStore<Caller<'_>>) -> Value {
+    let Cases { list, has_withheld, bureaus, .. } = block_on(source.cases()).unwrap();
     let list: Value = list.iter().map(|case| case.to_json(&bureaus)).collect();
     json!({"list": list, "has_withheld": has_withheld})
 }
 
-fn some_result(source: &dyn Source, random: &mut Random) -> Value {
-    let now = source.now().0;
+fn some_result(source: &WithStore<Caller<'_>>, random: &mut Random) -> Value {
+    let now = source.ledger.now().0;
     let start = NOW - 6 * DAY + random.below(now + 6 * DAY - NOW) / HOUR * HOUR;
     let period = UnixMillis(start)..UnixMillis(start + HOUR * (1 + random.below(120)));
     let count = random.pick(&[1, 2, 200]);
 
-    let bureau = source.caller().filter(|_| random.one_in(2)).or(Some(BureauNumber(BOZHOU)));
+    let bureau = source.ledger.caller().filter(|_| random.one_in(2)).or(Some(BureauNumber(BOZHOU)));
     let selection = random.pick(&[
         Selection { inbox_of: bureau, ..Selection::default() },
         Selection { data_of: Some(BureauNumber(HEFEI)), ..Selection::default() },
@@ -113,23 +113,19 @@ fn some_result(source: &dyn Source, random: &mut Random) -> Value {
     ]);
 
     match random.below(9) {
-        0 => json!(block_on(Findings::of_period(source, &period, &selection, count)).unwrap()),
+        0 => json!(block_on(source.findings(&period, &selection, count)).unwrap()),
         1 => json!(
-            block_on(Reconciliation::read(
-                source,
-                &period,
-                Listed { matched: false, involving: Some("2"), count }
-            ))
-            .unwrap()
+            block_on(source.reconciliation(&period, Listed { matched: false, involving: Some("2"), count }))
+                .unwrap()
         ),
-        2 | 3 => block_on(Effectiveness::read(source, [period, ALWAYS], 1)).unwrap().to_json(),
+        2 | 3 => block_on(source.effectiveness([period, ALWAYS], 1)).unwrap().to_json(),
         4 | 5 => {
             let at_ms = random.pick(&[now, now, start + 1]);
             let options = ReviewOptions { at_ms, unused_days: random.pick(&[1, 3, 90]), expiring_days: 30 };
-            json!(block_on(Review::read(source, options)).unwrap())
+            json!(block_on(source.review(options)).unwrap())
         }
         6 => {
-            let waiting = block_on(Waiting::read(source, source.caller().unwrap(), UnixMillis(0))).unwrap();
+            let waiting = block_on(source.waiting(source.ledger.caller().unwrap())).unwrap();
             json!(format!("{:?}", Waiting { cursor: UnixMillis(0), ..waiting }))
         }
         choice => {
@@ -140,13 +136,13 @@ fn some_result(source: &dyn Source, random: &mut Random) -> Value {
 }
 
 pub(super) fn inbox(
-    source: &dyn Source,
+    source: &WithStore<Caller<'_>>,
     accepted: &Range<UnixMillis>,
     selection: &Selection,
     shown: Shown,
 ) -> Value {
     let Inbox { findings, cases, .. } =
-        block_on(Inbox::read(source, accepted, |_| Ok(selection.clone()), shown)).unwrap();
+        block_on(source.inbox(accepted, |_| Ok(selection.clone()), shown)).unwrap();
     let notes = format!("{:?} {:?} {cases:?}", findings.summary(), findings.attention);
 
     let mut lines = Vec::new();
@@ -156,7 +152,7 @@ pub(super) fn inbox(
     }
     let mut add = |line| {
         lines.push(line);
-        Ok(())
+        anyhow::Ok(())
     };
     findings.each_line(&mut add).unwrap();
     findings.by_age().unwrap().each_line(&mut add).unwrap();

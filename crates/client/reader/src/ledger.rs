@@ -1,0 +1,237 @@
+//! A running ledger as a source of records.
+
+use std::ops::ControlFlow;
+
+use futures::future::BoxFuture;
+use futures::{FutureExt as _, TryStreamExt as _};
+use muniment_client::{Answer, Class, Client, LedgerRecord, ListOptions, QueryError, QueryOptions};
+use muniment_core::follow_up::Dismissal;
+use muniment_core::v1::Question;
+use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, RulesVersion, UnixMillis};
+use muniment_proto::header::Freshness;
+use muniment_proto::record_filter::RecordName;
+use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, RecordFilter};
+
+use super::source::{Basis, Directory, Source, Visit, VisitWhile};
+use crate::names::{Bureaus, Parties};
+use crate::reads::earliest_acceptance;
+use crate::words::extent;
+use crate::{Error, Result};
+
+/// How records are found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Proof {
+    /// By queries whose answers a quorum signs as complete.
+    Quorum,
+    /// By queries to the own bureau's nodes alone.
+    OwnBureau,
+    /// By one node's lists, and its queries where it answers them. That works without a quorum.
+    List,
+}
+
+/// A running ledger.
+#[derive(Clone, Copy, Debug)]
+pub struct Ledger<'a> {
+    /// The connection, whose bureau decides what is withheld.
+    pub client: &'a Client,
+    /// How fresh each read must be.
+    pub freshness: Freshness,
+    /// How records are found.
+    pub proof: Proof,
+}
+
+impl Source for Ledger<'_> {
+    fn scan_while<'a>(&'a self, question: Question, visit: VisitWhile<'a>) -> BoxFuture<'a, Result<Basis>> {
+        async move {
+            let mut visit = |found: &LedgerRecord| {
+                if question.matches(&found.stub, found.record.as_ref()) {
+                    visit(found)
+                } else {
+                    Ok(ControlFlow::Continue(()))
+                }
+            };
+            if self.proof == Proof::List {
+                return match Box::pin(self.read_indexed(&question, &mut visit)).await? {
+                    Some(rest) => self.list(&question, rest, &mut visit).await,
+                    None => Ok(Basis::default()),
+                };
+            }
+
+            match Box::pin(self.ask(&question)).await.map_err(Error::from) {
+                // An empty ledger answers no query.
+                Err(error) if self.proof == Proof::OwnBureau && error.is_not_found() => Ok(Basis {
+                    extent: "as the ledger is empty; NOT PROVEN COMPLETE".to_owned(),
+                    ..Basis::default()
+                }),
+                answer => self.read(answer?, &mut visit).await,
+            }
+        }
+        .boxed()
+    }
+
+    fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, Result<()>> {
+        let kinds = kinds.iter().map(|kind| kind.number().into()).collect();
+        let filter = Some(RecordFilter { kinds, confidential_only: true, ..RecordFilter::default() });
+        let options = ListOptions { filter, freshness: self.freshness, ..ListOptions::default() };
+
+        async move {
+            let mut records = Box::pin(self.client.list(options));
+            while let Some(found) = records.try_next().await? {
+                visit(&found)?;
+            }
+            Ok(())
+        }
+        .boxed()
+    }
+
+    fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, Result<LedgerRecord>> {
+        async move { Ok(self.client.get(RecordName::Leaf(leaf), self.freshness).await?) }.boxed()
+    }
+
+    fn check(&self, request: CheckAccessRequest) -> BoxFuture<'_, Result<Option<CheckAccessResponse>>> {
+        let request = CheckAccessRequest { stale_ok: self.freshness.into(), ..request };
+
+        async move {
+            match self.client.check_access(request).await {
+                Ok(response) => Ok(Some(response)),
+                // An outage must not reopen a cleared finding.
+                Err(error) if matches!(error.class(), Class::Unavailable | Class::Tampered) => {
+                    Err(error.into())
+                }
+                // The caller may lack the right, or a correction may state a time that no record can have.
+                Err(_) => Ok(None),
+            }
+        }
+        .boxed()
+    }
+
+    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<Dismissal>>> {
+        async move { Ok(self.client.dismissal(closing, self.freshness).await?) }.boxed()
+    }
+
+    fn directory(&self) -> BoxFuture<'_, Result<Directory>> {
+        let Self { client, freshness, proof } = *self;
+        async move {
+            if proof == Proof::Quorum {
+                return Ok(Directory::Roster(client.roster_with(freshness).await?.into()));
+            }
+            Ok(Directory::Stated(
+                Parties::read(client, freshness).await?,
+                Bureaus::read(client, freshness).await?,
+            ))
+        }
+        .boxed()
+    }
+
+    fn caller(&self) -> Option<BureauNumber> {
+        self.client.bureau()
+    }
+
+    fn now(&self) -> UnixMillis {
+        muniment_io::now()
+    }
+
+    fn may_be_stale(&self) -> bool {
+        self.freshness != Freshness::Linearizable
+    }
+}
+
+impl Ledger<'_> {
+    /// Whether the ledger started under rules that earlier releases know, and so may contain their imports.
+    pub async fn is_old(&self) -> bool {
+        match Box::pin(self.client.get(RecordName::Leaf(LeafIndex(0)), self.freshness)).await {
+            Ok(first) => first.stub.rules < RulesVersion::PARTIES,
+            // A recovered archive may lack the leaf.
+            Err(error) => error.reason() != Some(Reason::NotFound),
+        }
+    }
+
+    /// A list selects only by stubs, so it would read all accesses for those of one grant or one day. This
+    /// visits such matches by a query, and returns the leaf from which a list must continue, unless `visit` breaks.
+    async fn read_indexed(&self, question: &Question, visit: VisitWhile<'_>) -> Result<Option<LeafIndex>> {
+        if !question.needs_records() {
+            return Ok(Some(LeafIndex(0)));
+        }
+
+        // A stale query waits for no signatures. The list adds what follows its checkpoint.
+        let cosigned = Self { freshness: Freshness::StaleOk { max_lag: None }, ..*self };
+        // A registry is too large to list for a few licences.
+        let may_list_all = question.licences.is_empty();
+
+        match cosigned.ask(question).await {
+            Ok(answer) => Ok(self.read(answer, visit).await?.end),
+            // Nothing is cosigned yet.
+            Err(error) if error.class() == Class::NotFound => Ok(Some(LeafIndex(0))),
+            Err(error) if may_list_all && error.class() != Class::Tampered => Ok(Some(LeafIndex(0))),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn list(&self, question: &Question, from: LeafIndex, visit: VisitWhile<'_>) -> Result<Basis> {
+        let kinds = question.kinds.iter().map(|kind| kind.cast_signed()).collect();
+        let (flags_any, accepted_from_ms) = (question.flags_any, earliest_acceptance(question));
+        let accepted_until_ms = question.accepted.map_or(0, |it| it.to_ms);
+        let filter = Some(RecordFilter {
+            kinds,
+            flags_any,
+            accepted_from_ms,
+            accepted_until_ms,
+            ..RecordFilter::default()
+        });
+        let options = ListOptions {
+            from,
+            filter,
+            page_size: Some(1_000),
+            freshness: self.freshness,
+            ..ListOptions::default()
+        };
+        let mut records = Box::pin(self.client.list(options));
+        while let Some(record) = records.try_next().await? {
+            if visit(&record)?.is_break() {
+                break;
+            }
+        }
+        Ok(Basis { extent: "NOT PROVEN COMPLETE".to_owned(), ..Basis::default() })
+    }
+
+    async fn ask(&self, question: &Question) -> Result<Answer, QueryError> {
+        let (freshness, unproven) = (self.freshness, self.proof != Proof::Quorum);
+        let options = QueryOptions { question: question.clone(), freshness, unproven, page_size: None };
+
+        if question.is_by_days() {
+            self.client.query_days(options).await
+        } else {
+            self.client.query(options).await
+        }
+    }
+
+    /// Another task fetches and verifies the next page while this one is visited.
+    async fn read(&self, mut answer: Answer, visit: VisitWhile<'_>) -> Result<Basis> {
+        let (sender, mut pages) = tokio::sync::mpsc::channel(2);
+        let fetching = tokio::spawn(async move {
+            while let Some(page) = Box::pin(answer.next_page()).await? {
+                if sender.send(page.records).await.is_err() {
+                    break;
+                }
+            }
+            Ok::<_, QueryError>(answer)
+        });
+
+        while let Some(records) = pages.recv().await {
+            for found in &records {
+                if visit(found)?.is_break() {
+                    return Ok(Basis::default());
+                }
+            }
+        }
+
+        let answer = fetching.await??;
+        let end = Some(answer.verified().checkpoint().checkpoint.body.size.next_leaf());
+        Ok(Basis {
+            complete: self.proof == Proof::Quorum,
+            extent: extent(answer.verified()),
+            end,
+            ..Basis::default()
+        })
+    }
+}

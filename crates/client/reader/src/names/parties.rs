@@ -1,0 +1,71 @@
+//! The ledger's names, as one member reports them: which belong to one party, and who owns them.
+
+use std::collections::BTreeMap;
+
+use muniment_client::Client;
+use muniment_core::{BureauNumber, RulesVersion};
+use muniment_proto::header::Freshness;
+use muniment_proto::v1::BureauParties;
+use muniment_state_machine::Owners;
+
+use crate::Result;
+
+/// Every bureau's own names and party list.
+#[derive(Debug, Default)]
+pub struct Parties {
+    has_lists: bool,
+    bureaus: Vec<BureauParties>,
+    /// Who owns each name.
+    pub owners: Owners,
+}
+
+impl Parties {
+    /// Asks one member.
+    ///
+    /// # Errors
+    /// If a call fails.
+    pub async fn read(client: &Client, freshness: Freshness) -> Result<Self> {
+        let found = Box::pin(client.parties(freshness)).await?;
+        Ok(Self::new(found.rules >= RulesVersion::PARTIES.0.into(), found.bureaus))
+    }
+
+    pub fn new(has_lists: bool, bureaus: Vec<BureauParties>) -> Self {
+        Self { has_lists, owners: Owners::new(&bureaus), bureaus }
+    }
+
+    /// Whether the rules in force know party lists.
+    #[must_use]
+    pub const fn has_lists(&self) -> bool {
+        self.has_lists
+    }
+
+    /// All bureaus.
+    pub fn bureaus(&self) -> impl Iterator<Item = &BureauParties> {
+        self.bureaus.iter()
+    }
+
+    /// One bureau.
+    #[must_use]
+    pub fn of(&self, bureau: BureauNumber) -> Option<&BureauParties> {
+        self.bureaus().find(|it| it.bureau == bureau.0)
+    }
+
+    /// A bureau's list: titles by entry.
+    #[must_use]
+    pub fn list(&self, bureau: BureauNumber) -> BTreeMap<String, String> {
+        let words = self.of(bureau).into_iter().flat_map(|it| &it.parties);
+        words.map(|word| (word.code.clone(), word.label.clone())).collect()
+    }
+
+    /// The bureau that owns a name, and so may act and read under it.
+    #[must_use]
+    pub fn owner(&self, name: &str) -> Option<BureauNumber> {
+        self.owners.owner(name)
+    }
+
+    /// All names of the party that has this name.
+    #[must_use]
+    pub fn names_of<'a>(&'a self, name: &'a String) -> &'a [String] {
+        self.owners.names_of(name)
+    }
+}

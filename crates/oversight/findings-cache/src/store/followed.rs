@@ -1,0 +1,134 @@
+//! What a store needs from its ledger, besides answers to questions.
+
+use std::ops::Range;
+
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+use futures::{FutureExt as _, StreamExt as _, stream};
+use muniment_client::{LedgerRecord, ListOptions};
+use muniment_core::checkpoint::Checkpoint;
+use muniment_core::v1::Question;
+use muniment_core::{BureauNumber, Kind, LeafIndex, TreeSize, UnixMillis};
+use muniment_findings::Audience;
+use muniment_io::UsageError;
+use muniment_reader::governance::Governed;
+use muniment_reader::reads::of_kinds;
+use muniment_reader::{Directory, Error, Ledger, Result, Source, governance};
+
+use crate::unanswered;
+
+/// Raise this when the files or the rules of findings change within a release.
+const FORMAT: u32 = 3;
+const PAGE_SIZE: u16 = 1_000;
+/// How many pages are fetched and verified while earlier ones are taken in.
+const PAGES_AHEAD: usize = 16;
+
+/// A ledger that can be followed.
+pub trait Followed: Source {
+    /// Its ID.
+    fn ledger_id(&self) -> String;
+
+    /// A verified checkpoint that covers the leaves before `end`.
+    fn checkpoint(&self, end: LeafIndex) -> BoxFuture<'_, Result<String>>;
+
+    /// Fails unless such a checkpoint is part of the ledger's history.
+    fn confirm<'a>(&'a self, checkpoint: &'a str) -> BoxFuture<'a, Result<()>>;
+
+    /// Every leaf of a range that is not empty, in order and proven.
+    fn leaves(&self, range: Range<LeafIndex>) -> BoxStream<'_, Result<Vec<LedgerRecord>>>;
+}
+
+impl Followed for Ledger<'_> {
+    fn ledger_id(&self) -> String {
+        self.client.trust().ledger_id.to_string()
+    }
+
+    fn checkpoint(&self, end: LeafIndex) -> BoxFuture<'_, Result<String>> {
+        async move { Ok(self.client.checkpoint(Some(TreeSize(end.0))).await?.to_note()) }.boxed()
+    }
+
+    fn confirm<'a>(&'a self, checkpoint: &'a str) -> BoxFuture<'a, Result<()>> {
+        async move {
+            let checkpoint = Checkpoint::parse(checkpoint.as_bytes()).map_err(unanswered)?;
+            Ok(self.client.confirm_checkpoint(&checkpoint).await?)
+        }
+        .boxed()
+    }
+
+    fn leaves(&self, range: Range<LeafIndex>) -> BoxStream<'_, Result<Vec<LedgerRecord>>> {
+        let options = ListOptions {
+            from: range.start,
+            until: Some(range.end),
+            page_size: Some(PAGE_SIZE.into()),
+            ..ListOptions::default()
+        };
+        let proven = self.client.list_readable(options).map(|found| {
+            let found = found?;
+            found
+                .included_in
+                .ok_or_else(|| Error::Inconsistent(format!("leaf {} has no proof", found.leaf)))?;
+            Ok(found)
+        });
+
+        let mut pages = Box::pin(proven.chunks(PAGE_SIZE.into()));
+        let (sender, mut receiver) = tokio::sync::mpsc::channel(PAGES_AHEAD);
+        let fetching = tokio::spawn(async move {
+            while let Some(page) = pages.next().await {
+                if sender.send(page.into_iter().collect()).await.is_err() {
+                    break;
+                }
+            }
+        });
+
+        // A task that was cancelled must not pass for the end of the range.
+        let ended = stream::once(async move { Ok(fetching.await.map(|()| Vec::new())?) });
+        stream::poll_fn(move |context| receiver.poll_recv(context)).chain(ended).boxed()
+    }
+}
+
+/// The ledger's size and names, and the caller's place in it.
+pub struct Present {
+    /// What a store must have been made for.
+    pub(crate) identity: String,
+    pub bureau: BureauNumber,
+    pub audience: Audience,
+    pub now: UnixMillis,
+    pub end: LeafIndex,
+    pub governed: Governed,
+}
+
+impl Present {
+    /// `None` if the ledger is empty.
+    pub async fn read(ledger: &dyn Followed) -> Result<Option<Self>> {
+        let now = ledger.now();
+        let bureau =
+            ledger.caller().ok_or_else(|| UsageError("a store needs a context with a bureau".to_owned()))?;
+
+        // It matches nothing. Members refuse it to every role that may read less than its bureau.
+        let probe = Question {
+            submitters: vec![bureau.0],
+            exchanges: vec!["-".to_owned()],
+            ..of_kinds(&[Kind::Corrected])
+        };
+        let end = match ledger.scan(probe, &mut |_| Ok(())).await {
+            Ok(basis) => basis.end.filter(|_| !ledger.may_be_stale()),
+            Err(error) if error.is_not_found() => return Ok(None),
+            Err(error) if error.is_not_permitted() => {
+                return Err(error.during(
+                    "a store or an export needs a certificate with the role reader, console, client or admin",
+                ));
+            }
+            Err(error) => return Err(error),
+        };
+        let (Some(end), Directory::Roster(roster)) = (end, ledger.directory().await?) else {
+            return Err(unanswered("a store serves only reads that are proven and not stale"));
+        };
+
+        let governed = governance::proven(ledger, &roster, Some(end)).await?;
+        let release = env!("CARGO_PKG_VERSION");
+        let identity =
+            format!("bureau {bureau} of ledger {}, release {release}, format {FORMAT}", ledger.ledger_id());
+        let audience = Audience::of(Some(bureau), &governed.bureaus);
+        Ok(Some(Self { identity, bureau, audience, now, end, governed }))
+    }
+}
