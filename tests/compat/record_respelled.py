@@ -1,6 +1,6 @@
 """Has a release import rows that 0.3.0 spells, identifies or cites differently, and stores its ledger with the logs.
 
-Usage: record_respelled.py PROGRAMS SOURCE ARCHIVE
+Usage: PYTHONPATH=tests/support python3 tests/compat/record_respelled.py PROGRAMS SOURCE ARCHIVE
 """
 
 import json

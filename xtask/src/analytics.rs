@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use crate::part::Outcome;
-use crate::{compat, tools};
+use crate::{compat, python, tools};
+
+pub(crate) const FOLDER: &str = "tests/integrations/export";
 
 /// The Python package, and its module.
 pub(crate) const DUCKDB: (&str, &str) = ("duckdb==2.0.1", "duckdb");
@@ -29,9 +31,10 @@ pub(crate) fn spark(root: &Path) -> Outcome {
 }
 
 fn unittest(root: &Path, modules: &[&str], spark: Option<PathBuf>) -> Result<Outcome, String> {
-    let python = tools::python(root, &[DUCKDB, compat::YAML])?;
-    let mut paths = vec![("PYTHONPATH", root.join("tests/integrations/export"))];
-    paths.extend(spark.map(|prefix| ("MUNIMENT_SPARK", prefix)));
+    let interpreter = tools::python(root, &[DUCKDB, compat::YAML])?;
+    let paths = spark.map(|prefix| ("MUNIMENT_SPARK", prefix));
 
-    Ok(compat::unittest(root, python, modules, &tools::long_programs()?, &paths))
+    // The tests of releases' exports are beside the stored releases.
+    let folders = [FOLDER, compat::FOLDER];
+    Ok(python::unittest(interpreter, &folders, modules, &tools::long_programs()?, paths.as_slice()))
 }

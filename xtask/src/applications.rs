@@ -4,16 +4,16 @@ use std::path::{Path, PathBuf};
 
 use crate::clients::Language;
 use crate::part::Outcome;
-use crate::{compat, dist, files, outbox, tools};
+use crate::{compat, dist, files, outbox, python, tools};
 
 /// Tests the jars' contents, and the shipped example.
-pub(crate) fn usual(root: &Path, unpacked_archive: &Path) -> Result<Outcome, String> {
+pub(crate) fn usual(unpacked_archive: &Path) -> Result<Outcome, String> {
     let paths = [
         ("MUNIMENT_PACKAGE", unpacked_archive.to_path_buf()),
         ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
     ];
     let tests = ["test_applications.Jars", "test_applications.Usual"];
-    Ok(compat::unittest(root, "python3", &tests, &tools::tests()?, &paths))
+    Ok(python::unittest("python3", &[compat::FOLDER], &tests, &tools::tests()?, &paths))
 }
 
 /// Tests other combinations of Java, Spring Boot and gRPC.
@@ -31,13 +31,8 @@ pub(crate) fn others(root: &Path) -> Outcome {
         } else {
             Outcome::skipped(&"running on Java 11, which needs micromamba; the installed Java runs instead")
         };
-        Ok(runtime.and(compat::unittest(
-            root,
-            "python3",
-            &["test_applications.Others"],
-            &tools::tests()?,
-            &paths,
-        )))
+        let tests = ["test_applications.Others"];
+        Ok(runtime.and(python::unittest("python3", &[compat::FOLDER], &tests, &tools::tests()?, &paths)))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }

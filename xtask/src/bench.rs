@@ -16,7 +16,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::{files, outbox, part, tools};
+use crate::{compat, files, gateway, outbox, part, python, tools};
 use library::Library;
 use options::Part;
 pub(crate) use options::{Options, USAGE};
@@ -91,16 +91,16 @@ pub(crate) fn run(options: &Options) -> Result<(), String> {
 pub(crate) fn registry(root: &Path) -> Result<Command, String> {
     let mut python = Command::new("python3");
     python.arg("-uB").arg(root.join("tests/compat/measure_registry.py"));
+    python.env("PYTHONPATH", python::module_path(&[]));
     python.env("MUNIMENT_PROGRAMS", tools::release_programs()?);
     Ok(python)
 }
 
 /// The command of `cargo xtask bench large`. It builds the programs only if these options need them.
 pub(crate) fn large(root: &Path, options: &[&str]) -> Result<Command, String> {
-    let modules = std::env::join_paths([root.join("tests/integrations/gateway"), root.join("tests/compat")]);
     let mut python = Command::new("python3");
     python.arg("-uB").arg(root.join("benches/large/measure_large.py"));
-    python.env("PYTHONPATH", modules.map_err(|error| error.to_string())?);
+    python.env("PYTHONPATH", python::module_path(&[gateway::FOLDER, compat::FOLDER]));
     if options.contains(&"--help") || options.contains(&"-h") {
         return Ok(python);
     }

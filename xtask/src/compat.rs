@@ -1,24 +1,25 @@
 //! The parts that test this build's compatibility with earlier releases. Their tests are in `tests/compat`.
 
-use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use crate::clients::Language;
 use crate::part::{self, Outcome};
-use crate::{applications, clients, dist, example, files, format_8001, outbox, release, tools};
+use crate::{applications, clients, dist, example, files, format_8001, outbox, python, release, tools};
 
 /// The commit of the only release whose programs run beside the current ones.
 pub(crate) const PREVIOUS_RELEASE: &str = "b276367e";
+
+pub(crate) const FOLDER: &str = "tests/compat";
 
 /// The Python package that reads released manifests, and its module.
 pub(crate) const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
 
 /// Every release's stored ledger opens, and the changelog has every intended break. This needs only the two
 /// programs, and Python's standard library.
-pub(crate) fn stored(root: &Path) -> Outcome {
+pub(crate) fn stored(_: &Path) -> Outcome {
     let modules = ["test_stored_ledgers", "test_breaks"];
-    let check = || Ok(unittest(root, "python3", &modules, &tools::programs()?, &[]));
+    let check = || Ok(python::unittest("python3", &[FOLDER], &modules, &tools::programs()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
@@ -39,13 +40,15 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_taken_numbers",
         "test_recovered_terms",
     ];
-    let check = || Ok(unittest(root, tools::python(root, &[YAML])?, &modules, &tools::tests()?, &[]));
+    let check =
+        || Ok(python::unittest(tools::python(root, &[YAML])?, &[FOLDER], &modules, &tools::tests()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// Members that spill their state. Thousands of licences and purged logs need the optimised programs.
-pub(crate) fn object_store(root: &Path) -> Outcome {
-    let check = || Ok(unittest(root, "python3", &["test_object_store"], &tools::long_programs()?, &[]));
+pub(crate) fn object_store(_: &Path) -> Outcome {
+    let check =
+        || Ok(python::unittest("python3", &[FOLDER], &["test_object_store"], &tools::long_programs()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
@@ -61,7 +64,7 @@ pub(crate) fn libraries(root: &Path) -> Outcome {
             ("MUNIMENT_SPRING_CLASSPATH", clients::java_dependencies(root, "spring-boot-starter")?.into()),
             ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
         ];
-        Ok(unittest(root, "python3", &["test_libraries"], &tools::long_programs()?, &paths))
+        Ok(python::unittest("python3", &[FOLDER], &["test_libraries"], &tools::long_programs()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
@@ -79,56 +82,47 @@ pub(crate) fn archive(root: &Path) -> Outcome {
             example::run_from(language, unpacked.path(), &unpacked.path().join("bin"))
                 .map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
         });
-        let contents = python(root, &["test_package.Archive"], "MUNIMENT_ARCHIVE", Ok(archive));
-        Ok(examples.into_iter().fold(contents, Outcome::and).and(applications::usual(root, unpacked.path())?))
+
+        let paths = [("MUNIMENT_ARCHIVE", archive)];
+        let contents =
+            python::unittest("python3", &[FOLDER], &["test_package.Archive"], &tools::tests()?, &paths);
+        Ok(examples.into_iter().fold(contents, Outcome::and).and(applications::usual(unpacked.path())?))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// A rolling upgrade from the previous release, and leader changes between its members and current ones.
-pub(crate) fn upgrade(root: &Path) -> Outcome {
+pub(crate) fn upgrade(_: &Path) -> Outcome {
     let check = || {
         let paths = [("MUNIMENT_RELEASED", release::programs(PREVIOUS_RELEASE)?)];
-        Ok(unittest(root, "python3", &["test_upgrade"], &tools::long_programs()?, &paths))
+        Ok(python::unittest("python3", &[FOLDER], &["test_upgrade"], &tools::long_programs()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// So many processes on one machine need a release build.
-pub(crate) fn large_ledger(root: &Path) -> Outcome {
-    let check = || Ok(unittest(root, "python3", &["test_large_ledger"], &tools::release_programs()?, &[]));
+pub(crate) fn large_ledger(_: &Path) -> Outcome {
+    let modules = ["test_large_ledger"];
+    let check = || Ok(python::unittest("python3", &[FOLDER], &modules, &tools::release_programs()?, &[]));
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-pub(crate) fn format_8001(root: &Path) -> Outcome {
-    let programs = format_8001::export().and_then(|_| release::programs(format_8001::COMMIT));
-    python(root, &["test_export_8001"], "MUNIMENT_RELEASED", programs)
+pub(crate) fn format_8001(_: &Path) -> Outcome {
+    let check = || {
+        format_8001::export()?;
+        let paths = [("MUNIMENT_RELEASED", release::programs(format_8001::COMMIT)?)];
+        Ok(python::unittest("python3", &[FOLDER], &["test_export_8001"], &tools::tests()?, &paths))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// Tests installing from the release archive and with `cargo install`.
-pub(crate) fn package(root: &Path) -> Outcome {
-    python(root, &["test_package"], "MUNIMENT_ARCHIVE", dist::build())
-}
-
-/// Runs test modules, which find the current programs and one more path in their environment.
-fn python(root: &Path, modules: &[&str], variable: &str, path: Result<PathBuf, String>) -> Outcome {
-    match path.and_then(|path| Ok((path, tools::tests()?))) {
-        Ok((path, programs)) => unittest(root, "python3", modules, &programs, &[(variable, path)]),
-        Err(error) => Outcome::broken(&error),
-    }
-}
-
-/// Runs test modules with `programs` as the current programs, and with more paths in their environment.
-pub(crate) fn unittest(
-    root: &Path,
-    interpreter: impl AsRef<OsStr>,
-    modules: &[&str],
-    programs: &Path,
-    paths: &[(&str, PathBuf)],
-) -> Outcome {
-    let mut python = tools::like_cargo(interpreter);
-    python.arg("-B").arg(root.join("tests/compat/run.py")).args(modules);
-    part::own_test(python.env("MUNIMENT_PROGRAMS", programs).envs(paths.iter().cloned()), "python: ")
+pub(crate) fn package(_: &Path) -> Outcome {
+    let check = || {
+        let paths = [("MUNIMENT_ARCHIVE", dist::build()?)];
+        Ok(python::unittest("python3", &[FOLDER], &["test_package"], &tools::tests()?, &paths))
+    };
+    check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
 /// Lints the schema, and checks that it is compatible with the previous release's.

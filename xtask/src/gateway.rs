@@ -5,15 +5,17 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::part::{self, Outcome};
-use crate::{files, tools};
+use crate::{files, python, tools};
+
+pub(crate) const FOLDER: &str = "tests/integrations/gateway";
 
 /// Runs every test in `tests/integrations/gateway`. Its modules mostly wait, so they run side by side.
 pub(crate) fn test(root: &Path) -> Outcome {
     let tests = || {
-        let (dir, mut python) = (root.join("tests/integrations/gateway"), python(&tools::long_programs()?)?);
+        let mut python = interpreter(&tools::long_programs()?)?;
         tools::debian_packages(&[("faketime", "faketime")], "faketime")?;
-        python.arg(root.join("tests/compat/run.py")).arg("--side-by-side").args(modules(&dir)?);
-        python.env("PYTHONPATH", &dir);
+        python.arg(root.join(python::RUNNER)).arg("--side-by-side").args(modules(&root.join(FOLDER))?);
+
         let mut outcome = Outcome::default();
         if let Some(traefik) = traefik(root)? {
             python.env("MUNIMENT_TRAEFIK", traefik);
@@ -30,8 +32,8 @@ pub(crate) fn test(root: &Path) -> Outcome {
 /// # Errors
 /// When the programs can't be built or installed.
 pub(crate) fn demo(root: &Path) -> Result<Command, String> {
-    let mut python = python(&tools::programs()?)?;
-    python.arg(root.join("tests/integrations/gateway/demo.py"));
+    let mut python = interpreter(&tools::programs()?)?;
+    python.arg(root.join(FOLDER).join("demo.py"));
     Ok(python)
 }
 
@@ -40,8 +42,8 @@ pub(crate) fn demo(root: &Path) -> Result<Command, String> {
 /// # Errors
 /// When the programs can't be built or installed.
 pub(crate) fn measure(root: &Path) -> Result<Command, String> {
-    let mut python = python(&tools::release_build(&["--bins"])?)?;
-    python.arg(root.join("tests/integrations/gateway/bench.py"));
+    let mut python = interpreter(&tools::release_build(&["--bins"])?)?;
+    python.arg(root.join(FOLDER).join("bench.py"));
     Ok(python)
 }
 
@@ -78,10 +80,10 @@ pub(crate) fn servers() -> Result<(), String> {
     Ok(())
 }
 
-fn python(programs: &Path) -> Result<Command, String> {
+fn interpreter(programs: &Path) -> Result<Command, String> {
     servers()?;
     let mut python = tools::like_cargo("python3");
-    python.arg("-B").env("MUNIMENT_PROGRAMS", programs);
+    python.arg("-B").env("MUNIMENT_PROGRAMS", programs).env("PYTHONPATH", python::module_path(&[FOLDER]));
     Ok(python)
 }
 

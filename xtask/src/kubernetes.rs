@@ -6,10 +6,12 @@ use std::process::Command;
 
 use crate::image::{self, Build};
 use crate::part::{self, Outcome};
-use crate::tools;
+use crate::{compat, python, tools};
 
 /// The exit code of `can-run.sh` if the lab cannot run on this machine.
 const CANNOT_RUN: i32 = 3;
+
+const SCRIPTS: &str = "tests/packaging/kubernetes";
 
 /// Where the lab lives. Its programs stay there for the next run.
 const LAB: &str = "target/kubernetes";
@@ -28,7 +30,7 @@ fn obstacle(tests: &Path) -> Option<Outcome> {
 
 /// Installs what [`manifests`] needs.
 pub(crate) fn prepare(root: &Path) -> Outcome {
-    let tests = root.join("tests/packaging/kubernetes");
+    let tests = root.join(SCRIPTS);
     let prepare = |name| part::check(script(root, name).arg("--prepare"));
     obstacle(&tests).unwrap_or_else(|| prepare("lab/up.sh").and(prepare("manifests.sh")))
 }
@@ -41,7 +43,8 @@ pub(crate) fn manifests(root: &Path) -> Outcome {
         }
 
         let mut contents = Command::new("python3");
-        contents.arg("-B").arg(root.join("tests/compat/run.py")).arg("test_image");
+        contents.arg("-B").arg(root.join(python::RUNNER)).arg("test_image");
+        contents.env("PYTHONPATH", python::module_path(&[compat::FOLDER]));
         is_reproducible(archive)
             .and(part::own_test(contents.env("MUNIMENT_IMAGE", archive), "python: "))
             .and(part::own_test(&mut script(root, "manifests.sh"), "manifests: "))
@@ -59,19 +62,19 @@ pub(crate) fn run(root: &Path) -> Outcome {
 /// Runs a test with the image's archive and the programs' directory, if the lab can run here.
 fn with_image(root: &Path, test: impl FnOnce(&Path, &Path) -> Outcome) -> Outcome {
     let run = || Ok(test(&image::build(Build::Debug)?, &tools::long_programs()?));
-    obstacle(&root.join("tests/packaging/kubernetes"))
+    obstacle(&root.join(SCRIPTS))
         .unwrap_or_else(|| run().unwrap_or_else(|error: String| Outcome::broken(&error)))
 }
 
 fn script(root: &Path, name: &str) -> Command {
-    let mut script = Command::new(root.join("tests/packaging/kubernetes").join(name));
+    let mut script = Command::new(root.join(SCRIPTS).join(name));
     script.env("LAB", root.join(LAB));
     script
 }
 
 /// Deploys three bureaus with all extras, by the commands of `docs/operate/setup.md`.
 pub(crate) fn deploy(root: &Path) -> Outcome {
-    let tests = root.join("tests/packaging/kubernetes");
+    let tests = root.join(SCRIPTS);
     let command = || {
         tools::storage(root)?;
         crate::explorer::login(root)?;

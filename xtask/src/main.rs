@@ -31,6 +31,7 @@ mod pages;
 mod part;
 mod parts;
 mod province;
+mod python;
 mod release;
 mod runner;
 mod rust;

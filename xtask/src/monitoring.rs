@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use crate::part::Outcome;
-use crate::{compat, tools};
+use crate::{python, tools};
+
+const FOLDER: &str = "tests/integrations/monitoring";
 
 /// Runs the tests, which install Prometheus if it is missing.
-pub(crate) fn test(root: &Path) -> Outcome {
-    let paths = [("PYTHONPATH", root.join("tests/integrations/monitoring"))];
+pub(crate) fn test(_: &Path) -> Outcome {
     match tools::long_programs() {
-        Ok(programs) => compat::unittest(root, "python3", &["test_alerts"], &programs, &paths),
+        Ok(programs) => python::unittest("python3", &[FOLDER], &["test_alerts"], &programs, &[]),
         Err(error) => Outcome::broken(&error),
     }
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::part::Outcome;
-use crate::{analytics, clients, compat, gateway, outbox, release, tools};
+use crate::{analytics, clients, compat, gateway, outbox, python, release, tools};
 
 /// One small run, which starts on the current programs because building the release takes longer than it.
 pub(crate) fn short(root: &Path) -> Outcome {
@@ -20,17 +20,15 @@ fn run(root: &Path, class: &str, first_programs: Result<PathBuf, String>) -> Res
     outbox::debian_programs()?;
     gateway::servers()?;
     tools::restic()?;
-    let python = tools::python(root, &[analytics::DUCKDB])?;
+    let interpreter = tools::python(root, &[analytics::DUCKDB])?;
 
-    let modules = ["tests/integrations/province", "tests/integrations/gateway", "tests/integrations/export"];
-    let modules = std::env::join_paths(modules.map(|dir| root.join(dir)));
     let paths = [
-        ("PYTHONPATH", modules.map_err(|error| error.to_string())?.into()),
         ("MUNIMENT_RELEASED", first_programs?),
         ("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?.into()),
         ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
     ];
 
+    let folders = ["tests/integrations/province", gateway::FOLDER, analytics::FOLDER];
     let test = format!("test_province.{class}");
-    Ok(compat::unittest(root, python, &[&test], &tools::long_programs()?, &paths))
+    Ok(python::unittest(interpreter, &folders, &[&test], &tools::long_programs()?, &paths))
 }

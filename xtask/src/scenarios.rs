@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::clients::Language;
 use crate::part::{self, Outcome};
-use crate::{files, tools};
+use crate::{files, python, tools};
 
 pub(crate) const RUST_DRIVER: &str = "client_driver";
 
@@ -47,10 +47,8 @@ fn script(root: &Path, name: &str, programs: &Path) -> Result<Command, String> {
         symlink(built, drivers.join(link)).map_err(files::at(&drivers))?;
     }
     let mut python = Command::new("python3");
-    python
-        .arg("-B")
-        .arg(root.join("tests/integrations/retries").join(name))
-        .env("PYTHONPATH", root.join("tests/compat"));
+    python.arg("-B").arg(root.join("tests/integrations/retries").join(name));
+    python.env("PYTHONPATH", python::module_path(&[]));
     python.arg("--programs").arg(programs).arg("--drivers").arg(drivers);
     Ok(python)
 }

@@ -7,7 +7,6 @@ import re
 import signal
 import ssl
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Iterable, Mapping, Sequence
@@ -15,13 +14,11 @@ from dataclasses import dataclass
 from email.message import Message
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-sys.path.append(str(ROOT / "tests/compat"))
-
-from cluster import ENVIRONMENT, PATIENCE_S, Cluster, Defer, Json, event, run, wait_until  # noqa: E402
+from cluster import ENVIRONMENT, PATIENCE_S, Cluster, Defer, Json, event, run, wait_until
 
 __all__ = ["ENVIRONMENT", "PATIENCE_S", "Defer", "Json", "event", "run", "wait_until"]
 
+ROOT = Path(__file__).resolve().parents[3]
 # The bureau that runs the bridges, and its name as a provider.
 BUREAU = "hefei"
 PROVIDER = "org:example"

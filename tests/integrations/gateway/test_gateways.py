@@ -503,5 +503,7 @@ class Guide(unittest.TestCase):
 
 class Demo(unittest.TestCase):
     def test_the_demo_ends_with_the_refusal_on_record(self):
-        printed = run([sys.executable, "-B", ROOT / "tests/integrations/gateway/demo.py"], environment=os.environ).stdout
+        printed = run(
+            [sys.executable, "-B", ROOT / "tests/integrations/gateway/demo.py"], environment=os.environ
+        ).stdout
         self.assertRegex(printed, r"(?s): 200\n.*succeeded, no flags\n.*: 403;.*refused, flagged A03\n$")

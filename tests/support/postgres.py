@@ -1,4 +1,4 @@
-"""A PostgreSQL server on loopback, for stored outboxes."""
+"""A PostgreSQL server on loopback."""
 
 import contextlib
 import os

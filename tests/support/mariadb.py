@@ -1,4 +1,4 @@
-"""A MariaDB server on loopback, for stored outboxes."""
+"""A MariaDB server on loopback."""
 
 import contextlib
 import os

@@ -1,6 +1,7 @@
 """Runs the unittest modules named, and ends with the line that `cargo xtask test` counts.
 
-With `--side-by-side` first, each name that follows runs in a process of its own, all at the same time.
+`PYTHONPATH` names the folders of those modules. With `--side-by-side` first, each name that follows runs in a
+process of its own, all at the same time.
 """
 
 import re
