@@ -1,4 +1,7 @@
-"""A ledger with one member, to which cities and an auditor connect from outside. tests/integrations/outbox/traffic fills it."""
+"""A ledger with one member, to which cities and an auditor connect from outside.
+
+tests/integrations/outbox/traffic fills it.
+"""
 
 import json
 import re

@@ -1,7 +1,8 @@
 """The Go and Java libraries against what releases left: their programs, and their stored outboxes.
 
 The programs of 0.5.0 and later are built with the current libraries, and run against their release's ledger. Each also
-adds a row to the release's outboxes, and relays what is waiting there. tests/integrations/outbox has the numbered outbox of 0.3.0.
+adds a row to the release's outboxes, and relays what is waiting there. tests/integrations/outbox has the numbered
+outbox of 0.3.0.
 """
 
 import json
@@ -110,7 +111,10 @@ class Programs(Outboxes):
 
 
 class Drivers(Outboxes):
-    """The drivers of tests/integrations/outbox, for a release without programs. A later release's programs need its own ledger."""
+    """The drivers of tests/integrations/outbox, for a release without programs.
+
+    A later release's programs need its own ledger.
+    """
 
     def add_and_relay(self, driver, urls):
         for dialect, url in urls.items():

@@ -450,7 +450,10 @@ class Kills(unittest.TestCase):
 
 
 class Samples(unittest.TestCase):
-    """Each log in tests/support/synthetic has a served request, a denied one, a failed login and an unusable purpose."""
+    """The logs in tests/support/synthetic.
+
+    Each has a served request, a denied one, a failed login and an unusable purpose.
+    """
 
     def check(self, mapping, data_set, as_list=False):
         # The rows are old, so they are judged only by what they cite.
