@@ -32,8 +32,6 @@ RULES = {FIRST: 1, "023e893e": 2, "cbd94cdc": 3, "62ff261a": 4, "b276367e": 5}
 PREVIOUS = Path(__file__).resolve().parent / "releases" / list(RULES)[-1]
 # The rules version that an import needs.
 IMPORT_RULES = 5
-# Small enough for the members to write a state dump and a certified snapshot, and to purge their logs.
-SMALL_LOG = ("disk.log_segment_bytes=2097152", "disk.log_keep_bytes=2097152")
 # The bureau that joined the ledger of a later release, and whose replica and backup are stored with it.
 JOINED = "fuyang"
 # The bureaus in `founders/`, whose ledger has not begun.

@@ -24,8 +24,8 @@ from record_deployment import DAYS
 
 import fixture
 import interface
-from cluster import BUREAUS, Cluster, Json, event, run, wait_until
-from fixture import JOINED, SMALL_LOG
+from cluster import BUREAUS, SMALL_LOG, Cluster, Json, event, run, wait_until
+from fixture import JOINED
 
 SUITES = ("blake3", "sha256", "sm3")
 PROVIDER, CONSUMER, DATA_SET = "org:example-health", "org:example-clinic", "dataset:example-vaccinations"

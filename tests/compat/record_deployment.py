@@ -10,8 +10,8 @@ from staff_console import HOST, Console
 from units import Units, watched
 
 import interface
-from cluster import ENVIRONMENT, Cluster, Json, run
-from fixture import JOINED, SMALL_LOG
+from cluster import ENVIRONMENT, SMALL_LOG, Cluster, Json, run
+from fixture import JOINED
 
 # The longest validity that `munimentd setup issue` accepts. The certificates of `munimentd dev` do not expire.
 DAYS = "65535"

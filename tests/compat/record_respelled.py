@@ -10,8 +10,8 @@ from pathlib import Path
 
 from record import pack
 
-from cluster import Cluster
-from fixture import LOGS, SMALL_LOG
+from cluster import SMALL_LOG, Cluster
+from fixture import LOGS
 
 # Under rules versions 1 and 2, this ID is taken for a resident number.
 SERIAL = "340100-20261216-0005"

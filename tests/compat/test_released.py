@@ -11,7 +11,7 @@ import released_fields
 
 import fixture
 import interface
-from cluster import BUREAUS, directory, event, run, scratch, wait_until
+from cluster import BUREAUS, SMALL_LOG, directory, event, run, scratch, wait_until
 from licences import store_bytes
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
@@ -351,7 +351,7 @@ class Rules4(unittest.TestCase):
         release = next(it for it in fixture.RELEASES if it.name == "cbd94cdc")
         self.cluster, answers = fixture.open_ledger(self.addCleanup, release, PROGRAMS)
         cluster = self.cluster
-        cluster.settings += fixture.SMALL_LOG
+        cluster.settings += SMALL_LOG
         cluster.start_all()
         # Bozhou reads the counters of its own member alone, which will install the snapshot.
         cluster.add_context("bozhou", "bozhou")

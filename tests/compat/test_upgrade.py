@@ -13,7 +13,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import fixture
-from cluster import BUREAUS, Cluster, directory, event, scratch, wait_until
+from cluster import BUREAUS, SMALL_LOG, Cluster, directory, event, scratch, wait_until
 
 PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
 # Records that each bureau must write in each mix of versions.
@@ -103,7 +103,7 @@ class UnderLoad(unittest.TestCase):
 class MixedCluster(UnderLoad):
     """One member differs in version from the other two. No member is downgraded."""
 
-    SETTINGS = (*fixture.SMALL_LOG, f"election_timeout_ms={ELECTION_TIMEOUT_S * 1000}")
+    SETTINGS = (*SMALL_LOG, f"election_timeout_ms={ELECTION_TIMEOUT_S * 1000}")
 
     def start(self, bureau):
         self.cluster.start(bureau, PROGRAMS if bureau in self.upgraded else RELEASED, self.SETTINGS)

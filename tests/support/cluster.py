@@ -25,6 +25,8 @@ if TYPE_CHECKING:
 # The founders.
 BUREAUS = ("hefei", "bozhou", "wuhu")
 PATIENCE_S = 90
+# Small enough for the members to write a state dump and a certified snapshot, and to purge their logs.
+SMALL_LOG = ("disk.log_segment_bytes=2097152", "disk.log_keep_bytes=2097152")
 # Users' own settings must not reach the programs under test.
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("MUNIMENT")} | {"TZ": "UTC"}
 

@@ -45,13 +45,6 @@ pub(crate) fn released(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// Members that spill their state. Thousands of licences and purged logs need the optimised programs.
-pub(crate) fn object_store(_: &Path) -> Outcome {
-    let check =
-        || Ok(python::unittest("python3", &[FOLDER], &["test_object_store"], &tools::long_programs()?, &[]));
-    check().unwrap_or_else(|error: String| Outcome::broken(&error))
-}
-
 /// Go and Java programs of the previous release, which also relay the stored outboxes.
 pub(crate) fn libraries(root: &Path) -> Outcome {
     let check = || {

@@ -26,6 +26,7 @@ mod image;
 mod kubernetes;
 mod lints;
 mod monitoring;
+mod object_store;
 mod outbox;
 mod pages;
 mod part;

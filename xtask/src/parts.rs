@@ -5,7 +5,8 @@ use std::path::Path;
 use crate::part::Outcome;
 use crate::{
     advisories, analytics, applications, bench, clients, codegen, compat, explorer, gateway, kubernetes,
-    lints, monitoring, outbox, pages, province, rust, scenarios, site, tools, verifier, version,
+    lints, monitoring, object_store, outbox, pages, province, rust, scenarios, site, tools, verifier,
+    version,
 };
 
 /// A part that can be run by its name.
@@ -89,7 +90,7 @@ pub(crate) const PARTS: &[Part] = &[
         .system(&["restic", "faketime"]),
     part("soak", rust::soak, "long repetitions of the simulation, seeded traffic, kills and power cuts")
         .local(&[NEXTEST]),
-    part("object-store", compat::object_store, "members with their state on disk, under kills and damage"),
+    part("object-store", object_store::test, "members with their state on disk, under kills and damage"),
     // Libraries and verifiers.
     part("web-verifier", explorer::verifier, "the TypeScript verifier against the Rust one").local(&[NPM]),
     part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),

@@ -13,8 +13,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import fixture
-from cluster import BUREAUS, Cluster, directory, event, wait_until
+from cluster import BUREAUS, SMALL_LOG, Cluster, directory, event, wait_until
 from licences import ISSUER, Licences, Log, store_bytes
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
@@ -58,7 +57,7 @@ class ObjectStore(unittest.TestCase):
         cls.home = Path(home.name)
         cls.cluster = Cluster.bootstrap(cls.home, PROGRAMS)
         cls.addClassCleanup(cls.cluster.kill_all)
-        cls.cluster.settings = list(fixture.SMALL_LOG)
+        cls.cluster.settings = list(SMALL_LOG)
         cls.start_members()
         cls.cluster.approve(cls.cluster.json("hefei-admin", "party", "add", IN_MEMORY, ISSUER))
         cls.licences = Licences(cls.cluster, IN_MEMORY, SEED)
