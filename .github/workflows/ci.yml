@@ -37,7 +37,7 @@ jobs:
             task: test
             save-rust-cache: true
           - name: clients, compat, kills
-            task: test clients compat kills
+            task: test clients compat overlay kills
             go-cache: |
               clients/go/**/go.sum
               examples/go/go.sum

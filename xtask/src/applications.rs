@@ -1,10 +1,10 @@
-//! The packaged Java libraries in Spring Boot applications. The tests are in `tests/compat`.
+//! The packaged Java libraries in Spring Boot applications. The tests are in `tests/packaging`.
 
 use std::path::{Path, PathBuf};
 
 use crate::clients::Language;
 use crate::part::Outcome;
-use crate::{compat, dist, files, outbox, python, tools};
+use crate::{dist, files, outbox, packaging, python, tools};
 
 /// Tests the jars' contents, and the shipped example.
 pub(crate) fn usual(unpacked_archive: &Path) -> Result<Outcome, String> {
@@ -13,7 +13,7 @@ pub(crate) fn usual(unpacked_archive: &Path) -> Result<Outcome, String> {
         ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
     ];
     let tests = ["test_applications.Jars", "test_applications.Usual"];
-    Ok(python::unittest("python3", &[compat::FOLDER], &tests, &tools::tests()?, &paths))
+    Ok(python::unittest("python3", &[packaging::FOLDER], &tests, &tools::tests()?, &paths))
 }
 
 /// Tests other combinations of Java, Spring Boot and gRPC.
@@ -32,7 +32,7 @@ pub(crate) fn others(root: &Path) -> Outcome {
             Outcome::skipped(&"running on Java 11, which needs micromamba; the installed Java runs instead")
         };
         let tests = ["test_applications.Others"];
-        Ok(runtime.and(python::unittest("python3", &[compat::FOLDER], &tests, &tools::tests()?, &paths)))
+        Ok(runtime.and(python::unittest("python3", &[packaging::FOLDER], &tests, &tools::tests()?, &paths)))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }

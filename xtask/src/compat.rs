@@ -3,9 +3,8 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::clients::Language;
 use crate::part::{self, Outcome};
-use crate::{applications, clients, dist, example, files, format_8001, outbox, python, release, tools};
+use crate::{clients, format_8001, outbox, python, release, tools};
 
 /// The commit of the only release whose programs run beside the current ones.
 pub(crate) const PREVIOUS_RELEASE: &str = "b276367e";
@@ -32,7 +31,6 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_bridges",
         "test_manifests",
         "test_deployment",
-        "test_overlay",
         "test_founders",
         "test_followers",
         "test_format_8001",
@@ -62,28 +60,6 @@ pub(crate) fn libraries(root: &Path) -> Outcome {
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }
 
-/// The contents of an archive with the long profile's programs, and its examples built against its libraries.
-pub(crate) fn archive(root: &Path) -> Outcome {
-    let check = || {
-        let (archive, unpacked) = (
-            dist::pack(&tools::long_programs()?, &root.join("target/dist-debug"))?,
-            files::Scratch::new("archive")?,
-        );
-        let mut tar = Command::new("tar");
-        part::succeed(tar.args(["--strip-components=1", "-xf"]).arg(&archive).current_dir(unpacked.path()))?;
-        let examples = Language::ALL.map(|language| {
-            example::run_from(language, unpacked.path(), &unpacked.path().join("bin"))
-                .map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
-        });
-
-        let paths = [("MUNIMENT_ARCHIVE", archive)];
-        let contents =
-            python::unittest("python3", &[FOLDER], &["test_package.Archive"], &tools::tests()?, &paths);
-        Ok(examples.into_iter().fold(contents, Outcome::and).and(applications::usual(unpacked.path())?))
-    };
-    check().unwrap_or_else(|error: String| Outcome::broken(&error))
-}
-
 /// A rolling upgrade from the previous release, and leader changes between its members and current ones.
 pub(crate) fn upgrade(_: &Path) -> Outcome {
     let check = || {
@@ -105,15 +81,6 @@ pub(crate) fn format_8001(_: &Path) -> Outcome {
         format_8001::export()?;
         let paths = [("MUNIMENT_RELEASED", release::programs(format_8001::COMMIT)?)];
         Ok(python::unittest("python3", &[FOLDER], &["test_export_8001"], &tools::tests()?, &paths))
-    };
-    check().unwrap_or_else(|error: String| Outcome::broken(&error))
-}
-
-/// Tests installing from the release archive and with `cargo install`.
-pub(crate) fn package(_: &Path) -> Outcome {
-    let check = || {
-        let paths = [("MUNIMENT_ARCHIVE", dist::build()?)];
-        Ok(python::unittest("python3", &[FOLDER], &["test_package"], &tools::tests()?, &paths))
     };
     check().unwrap_or_else(|error: String| Outcome::broken(&error))
 }

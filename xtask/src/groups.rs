@@ -67,7 +67,7 @@ pub(crate) const GROUPS: &[Group] = &[
     Group {
         name: "packaging",
         about: "earlier releases, the archive and the manifests",
-        members: &["compat", "build-long", "compat-clients", "archive", "lab", "manifests"],
+        members: &["compat", "build-long", "compat-clients", "archive", "overlay", "lab", "manifests"],
     },
     Group {
         name: "compat",

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::image::{self, Build};
 use crate::part::{self, Outcome};
-use crate::{compat, python, tools};
+use crate::{packaging, python, tools};
 
 /// The exit code of `can-run.sh` if the lab cannot run on this machine.
 const CANNOT_RUN: i32 = 3;
@@ -44,7 +44,7 @@ pub(crate) fn manifests(root: &Path) -> Outcome {
 
         let mut contents = Command::new("python3");
         contents.arg("-B").arg(root.join(python::RUNNER)).arg("test_image");
-        contents.env("PYTHONPATH", python::module_path(&[compat::FOLDER]));
+        contents.env("PYTHONPATH", python::module_path(&[packaging::FOLDER]));
         is_reproducible(archive)
             .and(part::own_test(contents.env("MUNIMENT_IMAGE", archive), "python: "))
             .and(part::own_test(&mut script(root, "manifests.sh"), "manifests: "))

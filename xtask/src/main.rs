@@ -28,6 +28,7 @@ mod lints;
 mod monitoring;
 mod object_store;
 mod outbox;
+mod packaging;
 mod pages;
 mod part;
 mod parts;

@@ -5,8 +5,8 @@ use std::path::Path;
 use crate::part::Outcome;
 use crate::{
     advisories, analytics, applications, bench, clients, codegen, compat, explorer, gateway, kubernetes,
-    lints, monitoring, object_store, outbox, pages, province, rust, scenarios, site, tools, verifier,
-    version,
+    lints, monitoring, object_store, outbox, packaging, pages, province, rust, scenarios, site, tools,
+    verifier, version,
 };
 
 /// A part that can be run by its name.
@@ -141,12 +141,13 @@ pub(crate) const PARTS: &[Part] = &[
     part("upgrade", compat::upgrade, "a rolling upgrade from each release under load"),
     part("large-ledger", compat::large_ledger, "16 to 32 real members, in a release build"),
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
-    part("archive", compat::archive, "the archive's contents, and its examples against its libraries")
+    part("archive", packaging::archive, "the archive's contents, and its examples against its libraries")
         .local(&[PYTHON])
         .system(&[JAVA, "PostgreSQL", "binutils"]),
-    part("package", compat::package, "the demo from the release archive and after cargo install")
+    part("package", packaging::package, "the demo from the release archive and after cargo install")
         .local(&[PYTHON])
         .system(&[JAVA, "binutils"]),
+    part("overlay", packaging::overlay, "the options of `setup deploy` for Kubernetes, without a cluster"),
     part("manifests", kubernetes::manifests, "the image, the manifests, and the operator's guide on systemd")
         .local(&[PYTHON, "Kubernetes", "oauth2-proxy"])
         .system(&[LAB, "buildah", "binutils", "restic"]),
