@@ -13,7 +13,7 @@ pub(crate) struct Group {
 pub(crate) const DEFAULT: &str = "quick";
 
 /// The members of the group `all`.
-const ALL: &[&str] = &["lint", DEFAULT, "clients", "cluster", "cli", "integrations", "packaging"];
+const ALL: &[&str] = &["lint", DEFAULT, "clients", "cluster", "cli", "integrations", "compat", "packaging"];
 
 pub(crate) const GROUPS: &[Group] = &[
     Group {
@@ -65,19 +65,14 @@ pub(crate) const GROUPS: &[Group] = &[
         ],
     },
     Group {
-        name: "packaging",
-        about: "earlier releases, the archive and the manifests",
-        members: &["compat", "build-long", "compat-clients", "archive", "overlay", "lab", "manifests"],
-    },
-    Group {
         name: "compat",
         about: "earlier releases, without their libraries",
         members: &["stored", "released"],
     },
     Group {
-        name: "rust",
-        about: "the Rust tests that can share the machine",
-        members: &["pages", "rust-quick", "rust-slow", "rust-cluster", "rust-cli"],
+        name: "packaging",
+        about: "the libraries under earlier releases' programs, the archive and the manifests",
+        members: &["build-long", "compat-clients", "archive", "overlay", "lab", "manifests"],
     },
     Group { name: "all", about: "every group above", members: ALL },
     Group {
@@ -170,6 +165,6 @@ mod tests {
     fn a_group_that_ran_only_in_part_counts_as_not_run() {
         let parts = expand(&[DEFAULT, "lint", "go", "cli"]).unwrap();
 
-        assert_eq!(not_run(&parts), ["clients", "cluster", "integrations", "packaging", "release"]);
+        assert_eq!(not_run(&parts), ["clients", "cluster", "integrations", "compat", "packaging", "release"]);
     }
 }
