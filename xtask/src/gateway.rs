@@ -1,4 +1,5 @@
-//! The tests and the demo in `tests/integrations/gateway`, which run the bridge with real gateways and a log shipper.
+//! The tests and the demo in `tests/integrations/gateway`, which run the bridge with real gateways and a log
+//! shipper.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,5 @@
-//! The tests in `tests/integrations/outbox`, which run the Go and Java outboxes against PostgreSQL and MariaDB.
+//! The tests in `tests/integrations/outbox`, which run the Go and Java outboxes against PostgreSQL and
+//! MariaDB.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

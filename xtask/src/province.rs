@@ -1,4 +1,5 @@
-//! The scenario in `tests/integrations/province`, which compares a whole deployment with its own count of the truth.
+//! The scenario in `tests/integrations/province`, which compares a whole deployment with its own count of the
+//! truth.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,5 @@
-//! The scenarios and measurements in `tests/integrations/retries`, which drive the Rust, Go and Java libraries alike.
+//! The scenarios and measurements in `tests/integrations/retries`, which drive the Rust, Go and Java
+//! libraries alike.
 
 use std::os::unix::fs::symlink;
 use std::path::Path;

@@ -1,5 +1,6 @@
-//! Calls the Rust client's public API, with its default settings, for the scenarios in `tests/integrations/retries`.
-//! `driver.py` there describes the commands that it reads and the lines that it prints.
+//! Calls the Rust client's public API, with its default settings, for the scenarios in
+//! `tests/integrations/retries`. `driver.py` there describes the commands that it reads and the lines that it
+//! prints.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,6 +1,7 @@
 //! Evidence packages, their reports, and time-stamp tokens.
 //!
-//! The tokens in `stamps/` are replies of `tests/support/evidence/authority.sh` for the note of `sha256/open.txt`.
+//! The tokens in `stamps/` are replies of `tests/support/evidence/authority.sh` for the note of
+//! `sha256/open.txt`.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,5 +1,5 @@
-// Command driver calls the client's public API, with its default settings, for the scenarios in tests/integrations/retries.
-// tests/integrations/retries/driver.py describes the commands that it reads and the lines that it prints.
+// Command driver calls the client's public API, with its default settings, for the scenarios in
+// tests/integrations/retries. driver.py there describes the commands that it reads and the lines that it prints.
 package main
 
 import (

@@ -29,7 +29,8 @@ import muniment.client.records.Side;
 
 /**
  * Calls the library's public API, with its default settings, for the scenarios in {@code
- * tests/integrations/retries}. {@code driver.py} there describes the commands and the lines printed.
+ * tests/integrations/retries}. {@code driver.py} there describes the commands and the lines
+ * printed.
  */
 public final class Driver {
   private static final Actor ACTOR = Actor.ofSystem("system:driver");
