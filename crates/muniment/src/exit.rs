@@ -94,7 +94,13 @@ impl Exit {
             return Self::OutputClosed;
         }
         let unusable_file = |error: &FileError| {
-            matches!(error, FileError::Open { .. } | FileError::Header { .. } | FileError::Citation { .. })
+            matches!(
+                error,
+                FileError::Open { .. }
+                    | FileError::Header { .. }
+                    | FileError::Encoding { .. }
+                    | FileError::Citation { .. }
+            )
         };
         if error.is::<UsageError>()
             || error.is::<muniment_findings::Refusal>()

@@ -228,7 +228,7 @@ pub(crate) fn identity(path: &Path) -> Option<(u64, u64)> {
 fn preamble(writing: Writing, is_container_log: bool, header: &[u8]) -> Vec<u8> {
     let (mark, first) = match writing {
         Writing::Utf8 => ("\u{feff}", KEPT),
-        Writing::Mapped { .. } => ("", KEPT_AS_IS),
+        Writing::Mapped => ("", KEPT_AS_IS),
     };
     let of_container = if is_container_log { KEPT_OF_CONTAINER } else { "" };
     let end: &[u8] = if header.is_empty() { b"" } else { b"\n" };

@@ -59,7 +59,8 @@ impl CsvParser {
         self
     }
 
-    fn with(separator: u8, cr_ends_row: bool, quotes: Option<Quotes>) -> Self {
+    /// Without `quotes`, they are ordinary characters.
+    pub(crate) fn with(separator: u8, cr_ends_row: bool, quotes: Option<Quotes>) -> Self {
         let end = if cr_ends_row { Terminator::CRLF } else { Terminator::Any(b'\n') };
         let escape = (quotes == Some(Quotes::Escaped)).then_some(b'\\');
         let mut builder = ReaderBuilder::new();
@@ -101,7 +102,7 @@ impl CsvParser {
                 from = position;
             }
             spaces = if *at == QuoteState::Start && *byte == b' ' { spaces + 1 } else { 0 };
-            (*at, _) = self.quotes.step(*at, *byte, *byte == self.separator || is_line_end(*byte));
+            *at = self.quotes.step(*at, *byte, *byte == self.separator || is_line_end(*byte));
         }
         self.has_spaced_quote |= from > 0;
         if from == 0 { text.into() } else { [&kept, &text[from..]].concat().into() }

@@ -99,8 +99,9 @@ pub enum RowFault {
     MayBeTail,
     /// The row contains NUL bytes, which other rows may follow.
     #[error(
-        "contains NUL bytes, from a power failure or UTF-16 text, and more rows may follow them; remove the \
-         NUL bytes and put each row on its own line"
+        "contains NUL bytes, and more rows may follow them; if the file is UTF-16, set `encoding = \"utf-16le\"` \
+         or \"utf-16be\" in the mapping. After a power failure, remove the NUL bytes and put each row on its \
+         own line"
     )]
     NulBytes,
     /// The row follows NUL bytes on its line, so its start may be lost.
@@ -109,7 +110,7 @@ pub enum RowFault {
          neighbouring rows, and import it from the `--rejects` file if it is complete"
     )]
     AfterNulBytes,
-    /// The CSV file reads differently with doubled and backslash-escaped quotes, and either may be right.
+    /// A quote follows a backslash in a CSV file, and the mapping does not say whether that escapes it.
     #[error(
         "ambiguous quoting: a backslash may or may not escape a quote here, so text inside a cell could be \
          read as rows; in the mapping, set `quotes = \"escaped\"` if the writer escapes quotes and \
@@ -117,12 +118,6 @@ pub enum RowFault {
          one of these"
     )]
     AmbiguousQuotes,
-    /// A UTF-16 file contains ASCII lines, which decode as one row.
-    #[error(
-        "contains ASCII lines in a UTF-16 file, so the following rows may have been merged; split the file \
-         here and import both parts"
-    )]
-    AsciiInUtf16,
     /// The row is not valid UTF-8.
     #[error(
         "not UTF-8; set `encoding` in the mapping (\"gb18030\" for Chinese Excel files), or set \
@@ -138,32 +133,6 @@ pub enum RowFault {
         /// The encoding.
         encoding: &'static str,
     },
-    /// The row looks like UTF-8, and would be garbled in the mapping's encoding.
-    #[error(
-        "looks like UTF-8, but the mapping specifies {encoding}; remove `encoding`, or set \
-         `encoding_is_certain = true` if it is correct"
-    )]
-    LooksLikeUtf8 {
-        /// The encoding.
-        encoding: &'static str,
-    },
-    /// The row is valid in the mapping's encoding, but the file looks like another encoding.
-    #[error(
-        "the file looks like {other}, but the mapping specifies {encoding}; correct `encoding`, or set \
-         `encoding_is_certain = true` if it is correct"
-    )]
-    LooksLikeOther {
-        /// The most likely encoding.
-        other: &'static str,
-        /// The encoding that the mapping names.
-        encoding: &'static str,
-    },
-    /// The row is valid UTF-8, but is probably in another encoding.
-    #[error(
-        "valid as UTF-8, but probably in another encoding; set `encoding` in the mapping, or \
-         `encoding_is_certain = true` if it is UTF-8"
-    )]
-    LooksUnlikeUtf8,
     /// The row contains U+FFFD, the mark of a character that a conversion lost.
     #[error("contains U+FFFD, which marks a lost character; check `encoding` in the mapping")]
     LostCharacter,
@@ -543,7 +512,7 @@ pub enum FileError {
         /// The decoder's error.
         source: io::Error,
     },
-    /// Piped gzip data has damaged content or a wrong checksum, or gzip data is followed by other bytes.
+    /// Piped gzip data has damaged content or a wrong checksum.
     #[error("{file}: gzip data is damaged after row {after_row}: {source}; fetch the file again")]
     DamagedGzip {
         /// The file's path, as given.
@@ -552,6 +521,16 @@ pub enum FileError {
         after_row: u64,
         /// The decoder's error.
         source: io::Error,
+    },
+    /// A row shows that the file may be in another encoding. Only a pipe or a growing log has returned rows.
+    #[error("{file}: refused at {at}: {what}")]
+    Encoding {
+        /// The file's path, as given.
+        file: String,
+        /// Where the row begins.
+        at: Position,
+        /// What is wrong with it.
+        what: RowFault,
     },
     /// Rejects files were concatenated although their first lines specify different formats.
     #[error(

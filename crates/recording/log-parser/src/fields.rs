@@ -94,9 +94,13 @@ impl Fields {
         paths.iter().filter_map(|path| self.get(path)?.as_str()).all(|text| !text.contains(LOST))
     }
 
-    /// Whether the texts at these paths are ASCII, and so the same in almost every encoding.
+    /// Whether the values at these paths are ASCII, and so the same in almost every encoding. A wrong encoding
+    /// may be why a path is not found, unless that is ASCII too.
     pub(crate) fn are_ascii(&self, paths: &[String]) -> bool {
-        paths.iter().filter_map(|path| self.get(path)?.as_str()).all(str::is_ascii)
+        paths.iter().all(|path| match find(&self.values, path) {
+            Some(value) => value.to_string().is_ascii(),
+            None => path.is_ascii(),
+        })
     }
 }
 
@@ -118,7 +122,7 @@ pub(crate) fn whole_part(text: &str) -> Option<&str> {
 }
 
 /// The character that a decoder substitutes for invalid bytes.
-const LOST: char = '\u{fffd}';
+pub(crate) const LOST: char = '\u{fffd}';
 
 impl FromIterator<(String, Value)> for Fields {
     fn from_iter<I: IntoIterator<Item = (String, Value)>>(fields: I) -> Self {

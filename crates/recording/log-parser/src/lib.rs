@@ -6,13 +6,16 @@
 //! Guarantees: a file is streamed with bounded memory; each row becomes one record or one typed error that
 //! names the file, line and field; a bad row affects no other row; equal input gives equal records.
 //!
+//! A file's encoding is that of its byte order mark, else the mapping's, else UTF-8. It is never guessed.
+//! Rows are decoded one by one, because the importer recognises them by their raw bytes. Bytes that put the
+//! encoding in doubt refuse the whole file (`rows/encoding.rs`).
+//!
 //! Must never: use the network, know the rules by which records are judged, read a clock, or show a field's
 //! value in an error (rows may hold personal data that the ledger would refuse). The only row shown is the
 //! one that was read as a CSV header, and only if the mapping tags no persons.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
-mod aligned;
 pub mod built_in;
 mod checked;
 mod container;
@@ -23,10 +26,8 @@ mod error;
 pub mod event;
 mod fields;
 mod grant;
-mod gzip;
 mod input;
 mod lines;
-mod looks;
 mod mapping;
 mod objects;
 mod quotes;

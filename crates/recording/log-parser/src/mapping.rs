@@ -73,13 +73,13 @@ pub struct Mapping {
     pub(crate) row_bytes_max: usize,
     /// The encoding of files without a byte order mark. `None` means UTF-8.
     pub(crate) encoding: Option<&'static Encoding>,
-    /// Whether to use that encoding even if a file looks like another one.
+    /// Whether invalid bytes are a fault of their row, and no sign of another encoding.
     pub(crate) encoding_is_certain: bool,
     /// Whether the log is a container log. If `None`, this is detected from its lines.
     pub(crate) container: Option<bool>,
     /// The container stream that has the rows. If `None`, lines that look like rows are read from both.
     pub(crate) stream: Option<Stream>,
-    /// How quotes are escaped in CSV. If `None`, this is detected from the file.
+    /// How quotes are escaped in CSV. If `None`, no quote may follow a backslash.
     pub(crate) quotes: Option<Quotes>,
     /// Matches lines that are not rows.
     pub(crate) remark: Option<Regex>,
@@ -251,6 +251,11 @@ impl Mapping {
     #[must_use]
     pub const fn reads_csv(&self) -> bool {
         matches!(self.format, Format::Csv)
+    }
+
+    /// Whether it reads CSV without saying how quotes are escaped.
+    pub(crate) const fn lacks_quotes(&self) -> bool {
+        self.reads_csv() && self.quotes.is_none()
     }
 
     /// Whether its rows are JSON objects.

@@ -1,6 +1,7 @@
 //! One file as a stream of records.
 
 mod checks;
+mod encoding;
 mod header;
 mod reading;
 mod values;
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use encoding_rs::Encoding;
+use encoding_rs::UTF_8;
 use muniment_core::tag::{Person, TagKeys};
 use muniment_core::v1::{Record, Time};
 use muniment_core::{BureauNumber, Hash, LeafIndex, LedgerId, RulesVersion, UnixMillis};
@@ -31,6 +32,7 @@ use crate::grant::Held;
 use crate::input::{self, Kept, Opened, Writing};
 use crate::lines::without_end;
 use crate::mapping::{Fault, Format, Mapping};
+use crate::quotes::has_escaped_quote;
 use crate::spelling::column_name;
 use crate::texts::RowReader;
 
@@ -145,19 +147,11 @@ pub struct Rows {
     import: Arc<Import>,
     mapping: Arc<Mapping>,
     texts: RowReader,
-    /// Whether the escaping of CSV quotes is only a guess.
-    quotes_are_guessed: bool,
     header: Header,
     digests: Digests,
     bytes_read: Arc<AtomicU64>,
-    /// Whether the file was converted from UTF-16 to UTF-8.
-    was_utf16: bool,
-    has_invalid_utf8: bool,
-    /// The file's most likely encoding, if it is not the mapping's.
-    likely_encoding: Option<&'static Encoding>,
-    /// Whether enough lines confirm the encoding that the file is read in.
-    is_settled: bool,
-    writing: Writing,
+    /// Whether the rows come from a file or a pipe, which [`FileError::Encoding`] can end.
+    is_file: bool,
     /// The first line that marks a rejects file, parsed into a `Kept`. `None` for an ordinary log.
     rejects_marker: Option<Kept>,
     is_container_log: bool,
@@ -192,25 +186,35 @@ impl Rows {
     /// Opens a file. Gzip is detected from its first bytes.
     ///
     /// # Errors
-    /// [`FileError::Open`], [`FileError::Citation`], and for CSV any error in the header.
+    /// [`FileError::Open`], [`FileError::Citation`], [`FileError::Encoding`], and for CSV any error in the
+    /// header.
     pub fn open(path: &Path, mapping: &Mapping, import: Import) -> Result<Self, FileError> {
+        let file = path.display().to_string();
+        check_citations(&file, mapping, &import)?;
+
         let bytes_read = Arc::new(AtomicU64::new(0));
-        let open = || {
-            let mut opened = input::open(path, mapping, &bytes_read)?;
-            match mapping.format {
-                // A text pattern may be meant to match lines of markup.
-                Format::Text(_) => Ok(opened),
-                _ => opened.refuse_markup().map(|()| opened),
-            }
-        };
-        let rows = Self::new(path.display().to_string(), open, Arc::new(mapping.clone()), Arc::new(import))?;
+        let unreadable = |source| open_error(&file, source);
+        let (mut opened, garbled) = input::open(path, mapping, &bytes_read).map_err(unreadable)?;
+        // A text pattern may be meant to match lines of markup.
+        if !matches!(mapping.format, Format::Text(_)) {
+            opened.refuse_markup().map_err(unreadable)?;
+        }
+
+        let mapping = Arc::new(mapping.clone());
+        let import = Arc::new(import);
+        let rows_of = |opened| Self::new(&file, opened, Arc::clone(&mapping), Arc::clone(&import));
+        let rows = rows_of(opened)?;
+        // The start of a pipe may lack the header.
+        if let Some(Ok(garbled)) = garbled.map(rows_of) {
+            garbled.check_file_encoding()?;
+        }
 
         let zeroing = if path.is_file() { Zeroing::Unsearched(path.to_owned()) } else { Zeroing::Unknown };
-        Ok(Self { bytes_read, zeroing, ..rows })
+        Ok(Self { bytes_read, is_file: true, zeroing, ..rows })
     }
 
     /// Reads uncompressed rows from memory. The last one needs no line ending. `name` stands for a file's
-    /// name in errors.
+    /// name in errors. Invalid bytes affect only their row, because a sender cannot correct its text.
     ///
     /// # Errors
     /// As [`Self::open`].
@@ -220,47 +224,40 @@ impl Rows {
         mapping: &Arc<Mapping>,
         import: Arc<Import>,
     ) -> Result<Self, FileError> {
-        Self::new(name.to_owned(), || input::of_bytes(text, mapping), Arc::clone(mapping), import)
+        check_citations(name, mapping, &import)?;
+
+        let opened = input::of_bytes(text, mapping).map_err(|source| open_error(name, source))?;
+        Self::new(name, opened, Arc::clone(mapping), import)
     }
 
     fn new(
-        file: String,
-        open: impl FnOnce() -> io::Result<Opened>,
+        file: &str,
+        opened: Opened,
         mapping: Arc<Mapping>,
         import: Arc<Import>,
     ) -> Result<Self, FileError> {
-        if let Some(name) = mapping.required_citations().find(|name| !import.citations.contains_key(*name)) {
-            return Err(FileError::Citation { file, name: name.to_owned() });
+        let Opened { layout, text, encoding, kept } = opened;
+        let file = file.to_owned();
+        if layout.needs_quotes {
+            return Err(ambiguous_quotes(file));
         }
-        let Opened { was_utf16, has_others, other, is_settled, layout, text, encoding, writing, kept } =
-            open().map_err(|source| match source.kind() {
-                io::ErrorKind::InvalidInput => FileError::Corrupt { file: file.clone(), source },
-                _ => FileError::Open { file: file.clone(), source },
-            })?;
+
         let texts = RowReader::new(text, u64::from(kept.is_some()), (encoding, layout), &mapping);
         let mut texts = texts.map_err(|source| read_error(file.clone(), 0, source))?;
         let header = match &mapping.format {
-            Format::Csv if layout.quotes.is_none() => {
-                return Err(ambiguous_quotes(file));
-            }
             Format::Csv => Header::read(&file, &mut texts, &mapping, &import)?,
             Format::JsonLines | Format::Json | Format::Text(_) => Header::default(),
         };
-        let quotes_are_guessed = layout.is_guess && matches!(mapping.format, Format::Csv);
+
         Ok(Self {
             file,
             import,
             mapping,
             texts,
-            quotes_are_guessed,
             header,
             digests: Digests::new(),
             bytes_read: Arc::default(),
-            was_utf16,
-            has_invalid_utf8: has_others,
-            likely_encoding: other,
-            is_settled,
-            writing,
+            is_file: false,
             rejects_marker: kept,
             is_container_log: layout.container == Share::All,
             position_line: Vec::new(),
@@ -313,8 +310,8 @@ impl Rows {
 
     /// The encoding of the file's rows.
     #[must_use]
-    pub const fn writing(&self) -> Writing {
-        self.writing
+    pub fn writing(&self) -> Writing {
+        if self.texts.encoding == UTF_8 { Writing::Utf8 } else { Writing::Mapped }
     }
 
     /// The number of rows so far, including bad ones.
@@ -489,29 +486,12 @@ impl Rows {
 
     /// Returns the row's record, or `None` if the mapping does not select the row.
     fn record(&mut self) -> Result<Option<Reading>, Fault> {
-        let (fields, misread) = (self.fields(), self.encoding_fault());
-        let is_usable = |fields: &Fields| {
-            let paths = self.mapping.fields();
-            // UTF-8 resynchronises after an invalid byte, but other encodings may not. Some GBK words are
-            // also valid UTF-8, so the rest of the file must confirm the encoding.
-            let is_certain =
-                self.mapping.encoding_is_certain || self.is_settled && misread == Some(RowFault::NotUtf8);
-            fields.are_ascii(paths) || is_certain && fields.are_intact(paths)
-        };
-        let Some(fault) = misread.clone().filter(|_| !fields.as_ref().is_ok_and(is_usable)) else {
-            return self.record_of(&fields.map_err(|fault| (None, fault))?, false);
-        };
-        match fields {
-            Ok(fields) if self.may_be_from_caller(&fault, &fields) => {
-                let is_certain = self.mapping.encoding_is_certain;
-                self.record_of(&fields, true).map_err(|found| match found.1 {
-                    // If the encoding is certain, report the row's other fault.
-                    ref other if is_certain && *other != RowFault::LostCharacter => found,
-                    _ => (None, fault),
-                })
-            }
-            _ => Err((None, fault)),
+        if self.texts.is_garbled {
+            return self.garbled_record();
         }
+
+        let fields = self.fields().map_err(|fault| (None, fault))?;
+        self.record_of(&fields, false)
     }
 
     /// Returns the record for these possibly garbled values, or `None` if the mapping skips the row.
@@ -579,9 +559,16 @@ impl Iterator for Rows {
                     return Some(Err(read_error(self.file.clone(), self.number, source).into()));
                 }
             };
-            // The initial scan missed this escape: it was written later, or lies further on in a pipe.
-            if self.quotes_are_guessed && self.texts.text().windows(2).any(|pair| pair == br#"\""#) {
+            // The initial scan misses what was written later, or lies further on in a pipe.
+            if self.mapping.lacks_quotes() && has_escaped_quote(self.texts.text()) {
                 return Some(Err(self.stop(|file, _| ambiguous_quotes(file))));
+            }
+            if self.is_file
+                && found.is_ok()
+                && let Err(error) = self.check_encoding()
+            {
+                self.ended = true;
+                return Some(Err(error.into()));
             }
             // Rejects files may have been concatenated.
             match Kept::of(self.raw()).filter(|_| self.is_rejects_file()) {
@@ -652,6 +639,22 @@ const fn ambiguous_quotes(file: String) -> FileError {
 fn is_position_line(line: &[u8]) -> bool {
     let letters = line.strip_prefix(POSITION_PREFIX.as_bytes()).unwrap_or_default();
     letters.len() == 32 && letters.iter().all(|letter| (b'a'..=b'p').contains(letter))
+}
+
+fn check_citations(file: &str, mapping: &Mapping, import: &Import) -> Result<(), FileError> {
+    match mapping.required_citations().find(|name| !import.citations.contains_key(*name)) {
+        Some(name) => Err(FileError::Citation { file: file.to_owned(), name: name.to_owned() }),
+        None => Ok(()),
+    }
+}
+
+fn open_error(file: &str, source: io::Error) -> FileError {
+    let file = file.to_owned();
+    match source.kind() {
+        io::ErrorKind::UnexpectedEof => FileError::TruncatedGzip { file, after_row: 0 },
+        io::ErrorKind::InvalidInput => FileError::Corrupt { file, source },
+        _ => FileError::Open { file, source },
+    }
 }
 
 fn read_error(file: String, after_row: u64, source: io::Error) -> FileError {

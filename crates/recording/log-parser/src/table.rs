@@ -5,7 +5,7 @@ mod rows;
 use self::rows::Rows;
 
 /// The cell delimiters that spreadsheets use.
-const DELIMITERS: [char; 3] = [',', ';', '\t'];
+const DELIMITERS: [u8; 3] = *b",;\t";
 
 /// A table with a header. Its cells are trimmed and normalised.
 #[derive(Debug)]
@@ -17,7 +17,7 @@ pub struct Table {
     pub is_unicode: bool,
     /// Rows are parsed on demand, because a list of short rows takes a hundred times the memory of its text.
     text: String,
-    delimiter: char,
+    delimiter: u8,
     header_line: usize,
 }
 
@@ -47,7 +47,7 @@ impl Table {
         let headers = DELIMITERS.into_iter().filter_map(find_header);
         let best = headers.min_by_key(|(line, _, _, syntax)| (syntax.is_err(), *line));
         let Some((header_line, columns, delimiter, syntax)) = best else {
-            Rows::new(&text, ',').finish()?;
+            Rows::new(&text, b',').finish()?;
             let header = expected.join(",");
             return Err(format!("no line has the column `{first}`: begin the file with the line `{header}`"));
         };

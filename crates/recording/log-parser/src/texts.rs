@@ -224,7 +224,7 @@ impl RowReader {
                 let table = Box::new(CsvParser::new(
                     &decode(encoding, &header[..header.len().min(mapping.row_bytes_max)]),
                     cr_ends_row,
-                    file.quotes.unwrap_or_default(),
+                    mapping.quotes.unwrap_or_default(),
                 ));
                 lines.push_back(&read);
                 (lines.cr_ends_line, lines.in_parts) = (cr_ends_row, mapping.quotes.is_some());

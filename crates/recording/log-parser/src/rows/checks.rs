@@ -1,6 +1,5 @@
-//! Checks whether a row is truncated, two rows in one, other program output, or in another encoding.
+//! Checks whether a row is truncated, two rows in one, or other program output.
 
-use encoding_rs::UTF_8;
 use serde::de::IgnoredAny;
 
 use super::{Rows, without_padding};
@@ -8,8 +7,6 @@ use crate::container::Stream;
 use crate::envelope::list_with;
 use crate::error::RowFault;
 use crate::fields::{Fields, UNEXPECTED_END};
-use crate::input::Writing;
-use crate::looks::{Looks, has_ascii_as_utf16, is_noise};
 use crate::mapping::Format;
 use crate::spelling::Spelling;
 use crate::suffix::{may_end_match, may_lack_beginning};
@@ -67,11 +64,8 @@ impl Rows {
     /// Whether the line is on a container's stderr and is other program output, not a row.
     pub(super) fn is_stderr_output(&self) -> bool {
         // A partial row or one in another encoding may also fail to match the pattern.
-        let is_whole = || {
-            !self.texts.origin.is_incomplete
-                && self.check_one_row().is_ok()
-                && self.encoding_fault().is_none()
-        };
+        let is_whole =
+            || !self.texts.origin.is_incomplete && self.check_one_row().is_ok() && !self.texts.is_garbled;
         self.mapping.stream.is_none()
             && self.texts.origin.stream == Some(Stream::Stderr)
             && !self.looks_like_row()
@@ -117,7 +111,6 @@ impl Rows {
         };
         match has_nul {
             true => Err(RowFault::NulBytes),
-            false if self.was_utf16 && has_ascii_as_utf16(raw) => Err(RowFault::AsciiInUtf16),
             false if self.has_row_in_cell() => Err(RowFault::RowInCell),
             false if self.mapping.is_joined(self.texts.text()) => Err(RowFault::Joined),
             false
@@ -159,40 +152,6 @@ impl Rows {
             &lines[..],
             [first, between @ .., last] if *last && (*first || opens_cell) || between.contains(&true)
         )
-    }
-
-    /// Returns the fault if the current row is being read in the wrong encoding.
-    pub(super) fn encoding_fault(&self) -> Option<RowFault> {
-        let (encoding, is_read_as_utf8) = (self.texts.encoding, self.texts.encoding == UTF_8);
-        let most_is_utf8 = self.writing != Writing::Mapped { looks_like_utf8: false };
-        let is_another = match Looks::of(&self.texts.raw) {
-            Looks::Ascii | Looks::Other => false,
-            Looks::Utf8 => !is_read_as_utf8,
-            // In a single-byte encoding, these bytes would be an implausible sequence of characters.
-            Looks::LikeUtf8 if encoding.is_single_byte() => true,
-            Looks::UnlikeUtf8 if is_read_as_utf8 && self.has_invalid_utf8 => true,
-            Looks::LikeUtf8 | Looks::UnlikeUtf8 => is_read_as_utf8 != most_is_utf8,
-        };
-        let encoding = encoding.name();
-        let is_certain = self.mapping.encoding_is_certain;
-        match self.likely_encoding {
-            _ if is_another && !is_certain && is_read_as_utf8 => Some(RowFault::LooksUnlikeUtf8),
-            _ if is_another && !is_certain => Some(RowFault::LooksLikeUtf8 { encoding }),
-            _ if self.texts.is_garbled && is_read_as_utf8 => Some(RowFault::NotUtf8),
-            _ if self.texts.is_garbled => Some(RowFault::InvalidEncoding { encoding }),
-            Some(other) if !is_certain && !self.texts.raw.is_ascii() => {
-                Some(RowFault::LooksLikeOther { other: other.name(), encoding })
-            }
-            _ => None,
-        }
-    }
-
-    /// Whether a row's invalid bytes come from a caller, so that the mapping may replace the value, and are
-    /// not text in another encoding. They must not be in a field that `only` tests.
-    pub(super) fn may_be_from_caller(&self, fault: &RowFault, fields: &Fields) -> bool {
-        matches!(fault, RowFault::NotUtf8 | RowFault::InvalidEncoding { .. })
-            && (self.is_settled || self.mapping.encoding_is_certain || is_noise(&self.texts.raw))
-            && self.mapping.selectors_are_intact(fields)
     }
 
     /// Whether the NUL bytes before the row may have replaced its start, which could change an address. If a

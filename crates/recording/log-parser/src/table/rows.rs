@@ -1,24 +1,28 @@
 //! Splits a table's text into rows, one at a time. Unlike in RFC 4180, space may precede a quote.
 
-use std::iter::Peekable;
-use std::str::Chars;
+use std::str::Split;
 
 use muniment_core::spelling;
+
+use crate::csv_parser::CsvParser;
+use crate::quotes::Quotes;
 
 /// The width of a spreadsheet. It bounds the memory of a row.
 const CELLS_MAX: usize = 16_384;
 
 /// The non-blank rows, each with its first line's number. They end at an error: see [`Self::finish`].
 pub(super) struct Rows<'a> {
-    characters: Peekable<Chars<'a>>,
-    delimiter: char,
+    lines: Split<'a, char>,
+    parser: CsvParser,
+    /// The number of lines that were read.
     line: usize,
     error: Option<String>,
 }
 
 impl<'a> Rows<'a> {
-    pub(super) fn new(text: &'a str, delimiter: char) -> Self {
-        Self { characters: text.chars().peekable(), delimiter, line: 1, error: None }
+    pub(super) fn new(text: &'a str, delimiter: u8) -> Self {
+        let parser = CsvParser::with(delimiter, false, Some(Quotes::Doubled));
+        Self { lines: text.split('\n'), parser, line: 0, error: None }
     }
 
     /// Reads the remaining rows, and fails if any row was malformed.
@@ -27,40 +31,22 @@ impl<'a> Rows<'a> {
         self.error.map_or(Ok(()), Err)
     }
 
-    fn read_row(&mut self) -> Result<Vec<String>, String> {
-        let first_line = self.line;
-        let mut cells = Vec::new();
+    /// Reads the row that begins with `text`, the current line.
+    fn read_row(&mut self, mut text: &'a str) -> Result<Vec<String>, String> {
+        let line = self.line;
 
-        while cells.len() < CELLS_MAX {
-            let unclosed = || format!("line {first_line} has a quote that is never closed");
-            cells.push(self.read_cell().ok_or_else(unclosed)?);
-            if self.characters.next() != Some(self.delimiter) {
-                self.line += 1;
-                return Ok(cells);
-            }
+        self.parser.begin();
+        while !self.parser.feed(format!("{text}\n").as_bytes()) {
+            text =
+                self.lines.next().ok_or_else(|| format!("line {line} has a quote that is never closed"))?;
+            self.line += 1;
         }
-        Err(format!("line {first_line} has more than {CELLS_MAX} cells: remove the unused columns"))
-    }
 
-    /// Stops before the delimiter or the line's end. Returns `None` if the text ends within quotes.
-    fn read_cell(&mut self) -> Option<String> {
-        let ends = [self.delimiter, '\n'];
-        let mut cell = String::new();
-        let mut is_blank = true;
-        let mut is_quoted = false;
-
-        while let Some(character) = self.characters.next_if(|next| is_quoted || !ends.contains(next)) {
-            let is_quote = character == '"' && (is_quoted || is_blank);
-            let is_doubled = is_quote && is_quoted && self.characters.next_if_eq(&'"').is_some();
-            if is_quote && !is_doubled {
-                is_quoted = !is_quoted;
-            } else {
-                cell.push(character);
-                is_blank &= character.is_whitespace();
-                self.line += usize::from(character == '\n');
-            }
+        let cells = self.parser.columns();
+        if cells.len() > CELLS_MAX {
+            return Err(format!("line {line} has more than {CELLS_MAX} cells: remove the unused columns"));
         }
-        (!is_quoted).then(|| spelling::text(&cell).into_owned())
+        Ok(cells.map(|cell| spelling::text(&String::from_utf8_lossy(cell)).into_owned()).collect())
     }
 }
 
@@ -68,9 +54,16 @@ impl Iterator for Rows<'_> {
     type Item = (usize, Vec<String>);
 
     fn next(&mut self) -> Option<Self::Item> {
-        while self.error.is_none() && self.characters.peek().is_some() {
+        while self.error.is_none() {
+            // Each of several concatenated files may start with a byte order mark.
+            let text = self.lines.next()?.trim_start_matches('\u{feff}');
+            self.line += 1;
+            if text.is_empty() {
+                continue;
+            }
+
             let line = self.line;
-            match self.read_row() {
+            match self.read_row(text) {
                 Ok(cells) if cells.iter().all(String::is_empty) => {}
                 Ok(cells) => return Some((line, cells)),
                 Err(error) => self.error = Some(error),

@@ -3,7 +3,7 @@
 use muniment_log_parser::{IntakeError, Mapping, Row, RowFault, Rows};
 
 use crate::ordinary::body;
-use crate::rows::{CSV, NGINX, file, import, read_as};
+use crate::rows::{CSV, NGINX, file, import, read_as, refusal};
 
 const CLOUDEVENTS: &str = include_str!("../../../../../mappings/cloudevents.toml");
 const KUBERNETES: &str = include_str!("../../../../../mappings/kubernetes-audit.toml");
@@ -244,27 +244,25 @@ fn a_backslash_escaped_quote_does_not_end_a_cell() {
     let row = |id: &str, note: &str| format!("{id},0,yes,{note}\n");
     let csv = |notes: &[&str]| {
         let rows = notes.iter().enumerate().map(|(id, note)| row(&id.to_string(), note)).collect::<String>();
-        let (consumers, faults) = consumers(&format!("id,day,ok,note\n{rows}"), CSV);
-        (consumers.len(), faults)
+        format!("id,day,ok,note\n{rows}")
     };
-    let forged = "\"\\\"\n9100,0,yes,\\\"\"";
-    assert_eq!(csv(&["a", forged, "b"]), (2, vec![RowFault::RowInCell]));
-    for notes in [
-        ["\"say \\\"hi, there\\\"\"", "\"two\n\\\"lines\\\"\"", "b"],
+
+    for (quotes, notes) in [
+        ("escaped", ["a", "\"\\\"\n9100,0,yes,\\\"\"", "b"]),
+        ("escaped", ["\"say \\\"hi, there\\\"\"", "\"two\n\\\"lines\\\"\"", "b"]),
         // Read with doubled quotes, the second row would continue into the third.
-        ["a", "\"monitor, 27\\\"\"", "\"say \\\"hi\\\"\""],
+        ("escaped", ["a", "\"monitor, 27\\\"\"", "\"say \\\"hi\\\"\""]),
         // Cells that end with a backslash, as directory names do.
-        ["\"C:\\\"", "\"D:\\\"", "\"E:\\\""],
+        ("doubled", ["\"C:\\\"", "\"D:\\\"", "\"E:\\\""]),
     ] {
-        assert_eq!(csv(&notes), (3, vec![]), "{notes:?}");
+        let (consumers, faults) = consumers(&csv(&notes), &format!("quotes = \"{quotes}\"\n{CSV}"));
+        assert_eq!((consumers.len(), faults), (3, vec![]), "{notes:?}");
+        assert!(refusal(csv(&notes).as_bytes(), CSV).contains("set `quotes = "), "{notes:?}");
     }
+
     // The file may end within a caller's text.
-    let folder = tempfile::tempdir().unwrap();
-    let mapping = Mapping::parse("table.toml", CSV).unwrap();
     for note in ["\"\\\"\"", "\"\\\""] {
-        let csv = format!("id,day,ok,note\n{}9100,0,yes,\n", row("1", note));
-        let opened = Rows::open(&file(&folder, "t.csv", csv.as_bytes()), &mapping, import());
-        let message = opened.err().expect("nothing tells how it was written").to_string();
+        let message = refusal(format!("{}9100,0,yes,\n", csv(&[note])).as_bytes(), CSV);
         assert!(message.contains("set `quotes = "), "{message}");
     }
 }
@@ -309,13 +307,18 @@ fn no_text_in_a_csv_cell_hides_a_row_or_becomes_one() {
         (draw >> 33) % below
     };
     let folder = tempfile::tempdir().unwrap();
-    for quotes in ["\"\"", "\\\""] {
+    for (quotes, name) in [("\"\"", "doubled"), ("\\\"", "escaped")] {
         for _ in 0..2_000 {
             let mut csv = "id,day,ok,note\n".to_owned();
             for id in 1..=4 {
                 let note: String = (0..next(5)).map(|_| PARTS[usize::try_from(next(8)).unwrap()]).collect();
                 csv += &format!("{id},0,yes,{}\n", write(&note, quotes));
             }
+            let declared = format!("quotes = \"{name}\"\n{}", CSV.replace("row_bytes_max = 64", ""));
+            let found = read_as("table.csv", csv.as_bytes(), &declared).into_iter();
+            let found: Vec<String> = found.map(|row| body(&row.unwrap().record).exchange).collect();
+            assert_eq!(found, ["1", "2", "3", "4"], "{csv}");
+
             let mapping = Mapping::parse("table.toml", CSV).unwrap();
             // A file with ambiguous quoting is refused.
             let path = file(&folder, "table.csv", csv.as_bytes());

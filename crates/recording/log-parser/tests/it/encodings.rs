@@ -1,9 +1,19 @@
-//! File encodings: each row is decoded correctly or reported.
+//! File encodings: a file is decoded by its byte order mark or its mapping, or refused.
+
+use std::io::Write as _;
+use std::os::fd::AsRawFd as _;
+use std::path::Path;
+use std::sync::Arc;
 
 use muniment_core::v1::record::Body;
-use muniment_log_parser::{IntakeError, Mapping, RowFault, Rows};
+use muniment_core::{Hash, Suite};
+use muniment_log_parser::{FileError, IntakeError, Mapping, RowError, RowFault, Rows, built_in};
 
-use crate::rows::{CSV, XROAD, file, first, gzip, import, read, read_as, xroad_line};
+use crate::ordinary::body;
+use crate::rows::{CSV, XROAD, file, first, gzip, import, read_as, refusal, xroad_line};
+
+/// What the refusal of a file that is not UTF-8 advises.
+const SET_ENCODING: &str = "set `encoding` in the mapping";
 
 #[test]
 fn a_file_is_read_in_its_encoding_by_name_or_mark() {
@@ -83,7 +93,8 @@ fn a_row_that_was_read_in_the_wrong_encoding_can_be_read_again_in_the_right_one(
             (&in_gbk, "utf-8", "gbk"),
             (&in_gbk, "windows-1252", "gbk"),
         ] {
-            let wrong_mapping = Mapping::parse("lie", &with_encoding(wrong)).unwrap();
+            let certain = format!("encoding_is_certain = true\n{}", with_encoding(wrong));
+            let wrong_mapping = Mapping::parse("lie", &certain).unwrap();
             let mut rows = Rows::open(&file(&folder, "log", log), &wrong_mapping, import()).unwrap();
             let mut kept = format!("{}\n", muniment_log_parser::KEPT_AS_IS).into_bytes();
             kept.extend([rows.header(), if rows.header().is_empty() { b"" } else { b"\n" }].concat());
@@ -98,21 +109,25 @@ fn a_row_that_was_read_in_the_wrong_encoding_can_be_read_again_in_the_right_one(
     }
 }
 
-/// The files have no byte order mark.
 #[test]
-fn utf_16_is_detected_by_its_nul_bytes() {
+fn utf_16_without_a_mark_needs_the_mapping_to_name_it() {
     let folder = tempfile::tempdir().unwrap();
     for (mapping, text) in formats("\u{7532}") {
         let expected: Vec<_> =
             read_as("log", text.as_bytes(), &mapping).into_iter().map(Result::unwrap).collect();
         let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
         let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
-        for content in [&little, &big, &gzip(&little)] {
-            for setting in ["", "encoding = \"gbk\"\n", "encoding = \"utf-16le\"\n"] {
-                let rows = read_as("log", content, &format!("{setting}{mapping}"));
-                let rows: Vec<_> = rows.into_iter().map(Result::unwrap).collect();
-                assert_eq!(rows, expected, "{setting}{mapping}");
-            }
+        for (content, encoding) in [(&little, "utf-16le"), (&big, "utf-16be"), (&gzip(&little), "utf-16le")] {
+            let rows = read_as("log", content, &format!("encoding = \"{encoding}\"\n{mapping}"));
+            let rows: Vec<_> = rows.into_iter().map(Result::unwrap).collect();
+            assert_eq!(rows, expected, "{encoding}: {mapping}");
+
+            let unnamed = Mapping::parse("m", &mapping.replace("row_bytes_max = 64", "")).unwrap();
+            let errors: Vec<String> = match Rows::open(&file(&folder, "log", content), &unnamed, import()) {
+                Ok(rows) => rows.map(|row| row.unwrap_err().to_string()).collect(),
+                Err(error) => vec![error.to_string()],
+            };
+            assert!(errors[0].contains("`encoding"), "{errors:?}");
         }
     }
     // The NUL bytes that a crash leaves in a log are not UTF-16.
@@ -147,12 +162,20 @@ fn rejects_in_two_encodings_are_not_read_as_one_file() {
     }
 }
 
-/// What becomes of rows with these ids in a log of text: how many are records, and why the others are none.
-fn records_of(ids: &[Vec<u8>], more: &str) -> (usize, Vec<RowFault>) {
+/// A text log whose rows have these IDs.
+fn log_of(ids: &[Vec<u8>]) -> Vec<u8> {
+    ids.iter().flat_map(|id| [id, &b",0,yes,\n"[..]].concat()).collect()
+}
+
+/// The mapping for such a log, with further keys.
+fn text_mapping(more: &str) -> String {
     let format = "format = \"text\"\nrow = '(?<id>[^,]+),(?<day>[^,]+),(?<ok>[^,]+),(?<note>.*)'";
-    let mapping = CSV.replace("format = \"csv\"", &format!("{format}\n{more}"));
-    let log = ids.iter().flat_map(|id| [id, &b",0,yes,\n"[..]].concat()).collect::<Vec<u8>>();
-    let rows = read_as("log", &log, &mapping);
+    CSV.replace("format = \"csv\"", &format!("{format}\n{more}"))
+}
+
+/// How many rows with these IDs become records, and why the others do not.
+fn records_of(ids: &[Vec<u8>], more: &str) -> (usize, Vec<RowFault>) {
+    let rows = read_as("log", &log_of(ids), &text_mapping(more));
     let faults = rows.iter().filter_map(|row| match row {
         Ok(_) => None,
         Err(IntakeError::Row(error)) => Some(error.fault.clone()),
@@ -165,84 +188,155 @@ fn in_gbk(text: &str) -> Vec<u8> {
     encoding_rs::GBK.encode(text).0.into_owned()
 }
 
-/// Garbled names would be permanent, so detection must reach beyond a file's first 64 KiB.
+/// Garbled names would be permanent, so the check must reach beyond a file's first 64 KiB.
 #[test]
-fn utf_8_declared_as_another_encoding_is_rejected_anywhere_in_the_file() {
+fn one_undecodable_value_anywhere_refuses_the_whole_file() {
+    for ((mapping, plain), (_, log)) in formats("plain").into_iter().zip(formats("甲")) {
+        let log = plain.repeat(2_000) + &log;
+
+        for content in [in_gbk(&log), gzip(&in_gbk(&log))] {
+            let message = refusal(&content, &mapping);
+            assert!(message.contains(SET_ENCODING), "{message}");
+        }
+
+        let message = refusal(log.as_bytes(), &format!("encoding = \"gbk\"\n{mapping}"));
+        assert!(message.contains("not valid GBK, the mapping's encoding; correct `encoding`"), "{message}");
+    }
+}
+
+/// The first two words are also valid UTF-8, with other characters.
+#[test]
+fn gbk_that_is_valid_utf_8_is_refused_with_the_rest_of_the_file() {
+    let words = ["系统", "目录", "中国"].map(in_gbk);
+    assert_eq!(records_of(&words, "encoding = \"gbk\""), (3, vec![]));
+
+    let message = refusal(&log_of(&words), &text_mapping(""));
+    assert!(message.contains("refused at line 3") && message.contains(SET_ENCODING), "{message}");
+
+    // The last row needs no line ending for that.
+    assert!(refusal(log_of(&words).trim_ascii_end(), &text_mapping("")).contains(SET_ENCODING));
+}
+
+#[test]
+fn a_pipe_is_refused_by_its_start_or_ends_at_the_first_undecodable_value() {
+    let mapping = Mapping::parse("m", &text_mapping("")).unwrap();
+    let gbk = log_of(&["中国", "系统"].map(in_gbk));
+    let open = |start: &[u8]| {
+        let (reader, mut writer) = std::io::pipe().unwrap();
+        writer.write_all(start).unwrap();
+        let path = format!("/dev/fd/{}", reader.as_raw_fd());
+        (Rows::open(Path::new(&path), &mapping, import()), writer)
+    };
+
+    let (refused, _) = open(&[&log_of(&[in_gbk("系统")])[..], &gbk].concat());
+    assert!(matches!(refused, Err(FileError::Encoding { .. })));
+
+    let (rows, mut writer) = open(b"plain,0,yes,\n");
+    writer.write_all(&gbk).unwrap();
+    drop(writer);
+    let rows: Vec<_> = rows.unwrap().collect();
+    assert!(matches!(&rows[..], [Ok(_), Err(IntakeError::File(FileError::Encoding { .. }))]), "{rows:?}");
+}
+
+/// Otherwise one request could keep all the others of a bridge's body out of the ledger.
+#[test]
+fn in_memory_an_undecodable_value_loses_only_its_row() {
+    let mapping = Arc::new(Mapping::parse("m", &text_mapping("")).unwrap());
+    let log = log_of(&[b"a\xff".to_vec(), "甲".into()]);
+
+    let rows: Vec<_> = Rows::of_bytes("body", log.into(), &mapping, Arc::new(import())).unwrap().collect();
+    let [Err(IntakeError::Row(RowError { fault: RowFault::NotUtf8, .. })), Ok(_)] = &rows[..] else {
+        panic!("{rows:?}")
+    };
+}
+
+/// A live log may end within a character, and a power failure may cut one in half.
+#[test]
+fn a_row_that_is_cut_within_a_character_does_not_refuse_its_file() {
+    let row = "甲,0,yes,乙\n".as_bytes();
+    let cut = &row[..row.len() - 2];
+
+    for log in [[row, cut].concat(), [row, cut, b"\0\0\0\n"].concat()] {
+        let rows = read_as("log", &log, &text_mapping(""));
+        assert!(matches!(&rows[..], [Ok(_), Err(IntakeError::Row(_))]), "{rows:?}");
+    }
+}
+
+/// An optional field would otherwise be silently absent.
+#[test]
+fn a_field_whose_name_is_undecodable_refuses_the_file() {
+    let mapping = CSV.replace("\"csv\"", "\"json-lines\"").replace("field = \"rows\"", "field = \"行数\"");
+    let log = in_gbk("{\"id\":\"a\",\"day\":0,\"ok\":\"yes\",\"行数\":7}\n");
+
+    assert!(refusal(&log, &mapping).contains(SET_ENCODING));
+}
+
+/// A registry's damaged row must not hide the revocations in its other rows.
+#[test]
+fn a_header_that_confirms_the_encoding_confines_invalid_bytes_to_their_row() {
+    let mapping = CSV.replace("field = \"id\"", "field = \"编号\"");
+    let log = ["编号,day,ok,note\n甲,0,yes,".as_bytes(), b"\xe4\xb9\n\xe4\xb9,0,yes,\n"].concat();
+
+    let rows = read_as("log", &log, &mapping);
+    let [Ok(whole), Err(IntakeError::Row(damaged))] = &rows[..] else { panic!("{rows:?}") };
+    assert_eq!((&*body(&whole.record).exchange, &damaged.fault), ("甲", &RowFault::NotUtf8));
+}
+
+/// The ledger remembers imported rows by these digests, so they can never change.
+#[test]
+fn a_digest_covers_the_raw_bytes_of_a_row_or_the_utf_8_of_utf_16() {
     let folder = tempfile::tempdir().unwrap();
-    // An even number of characters is also valid GBK.
-    for ((mapping, plain), (_, log)) in formats("plain").into_iter().zip(formats("\u{7532}\u{4e59}")) {
-        let log = plain.repeat(1_000) + log.strip_prefix("id,day,ok\n").unwrap_or(&log);
-        let log = log.replace("yes\nid,day,ok\n", "yes\n");
-        let path = file(&folder, "log", log.as_bytes());
-        for encoding in ["gbk", "gb18030", "big5", "shift_jis", "windows-1252"] {
-            let rows = read(&path, &format!("encoding = \"{encoding}\"\n{mapping}"));
-            assert_eq!(rows.len(), 3_003);
-            assert!(rows[..3_000].iter().all(Result::is_ok));
-            for row in &rows[3_000..] {
-                let message = row.as_ref().unwrap_err().to_string();
-                assert!(message.contains("looks like UTF-8"), "{encoding}: {message}");
-                assert!(message.contains("remove `encoding`"), "{encoding}: {message}");
+    let text = "id,day,ok\r\n甲,0,yes\r\n";
+    let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let mapping = Mapping::parse("m", &format!("encoding = \"gbk\"\n{CSV}")).unwrap();
+
+    for (content, row) in [(in_gbk(text), in_gbk("甲,0,yes")), (utf16, "甲,0,yes".into())] {
+        let mut rows = Rows::open(&file(&folder, "log", &content), &mapping, import()).unwrap();
+        rows.next().unwrap().unwrap();
+        assert_eq!(rows.digest(), Suite::Blake3.hash(&[&Hash([0; 32]).0, &row]));
+    }
+}
+
+/// Each variant gives the records of its sample or, if the mapping does not name its encoding, none.
+#[test]
+fn no_ordinary_variant_of_a_sample_is_misread() {
+    let folder = tempfile::tempdir().unwrap();
+    let records = |content: &[u8], mapping: &str| {
+        let mapping = Mapping::parse("m", mapping).unwrap();
+        let rows = Rows::open(&file(&folder, "log", content), &mapping, import())?;
+        let records = rows.map(|row| row.map(|row| row.record).map_err(|error| error.to_string()));
+        Ok::<Vec<_>, FileError>(records.collect())
+    };
+
+    let [_, json_lines, _, csv, _] = formats("医院甲");
+    let permits = include_str!("../../../../../tests/support/synthetic/cn-permits.csv");
+    let permits_mapping = built_in::text_of("cn-permits-1-valid".as_ref()).unwrap();
+    for (mapping, sample) in [json_lines, csv, (permits_mapping.into(), permits.to_owned())] {
+        let expected = records(sample.as_bytes(), &mapping).unwrap();
+        assert!(!expected.is_empty() && expected.iter().all(Result::is_ok), "{expected:?}");
+
+        let mut texts = vec![sample.clone(), sample.replace('\n', "\r\n")];
+        if !sample.starts_with('{') {
+            let quoted = |line: &str| format!("\"{}\"\r\n", line.replace(',', "\",\""));
+            texts.extend([sample.replace('\n', "\r"), sample.lines().map(quoted).collect()]);
+        }
+
+        for text in texts {
+            let marked = format!("\u{feff}{text}");
+            let little: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big: Vec<u8> = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            for content in [text.as_bytes(), marked.as_bytes(), &little, &big] {
+                assert_eq!(records(content, &mapping).unwrap(), expected, "{text}");
             }
+
+            let named = format!("encoding = \"gb18030\"\n{mapping}");
+            assert_eq!(records(&in_gbk(&text), &named).unwrap(), expected, "{text}");
+            assert!(refusal(&in_gbk(&text), &mapping).contains(SET_ENCODING), "{text}");
+            assert!(refusal(text.as_bytes(), &named).contains("`encoding`"), "{text}");
         }
     }
 }
 
-/// Three in a hundred GBK names are also valid UTF-8, with other characters.
-#[test]
-fn gbk_that_is_valid_utf_8_is_judged_by_the_rest_of_the_file() {
-    // "China", which is not valid UTF-8, and "system" and "contents", which are.
-    let [china, system, contents] = ["\u{4e2d}\u{56fd}", "\u{7cfb}\u{7edf}", "\u{76ee}\u{5f55}"].map(in_gbk);
-    let jose = "Jos\u{e9}".as_bytes().to_vec();
-    let damaged = b"Jos\xc3".to_vec();
-    let gbk = "encoding = \"gbk\"";
-    let all = [china.clone(), system.clone(), contents, china.clone(), china.clone()];
-    assert_eq!(records_of(&all, gbk), (5, vec![]));
-    let (records, faults) = records_of(&all, "");
-    assert_eq!(records, 0);
-    assert!(
-        faults.iter().all(|fault| fault.to_string().contains("set `encoding` in the mapping")),
-        "{faults:?}"
-    );
-    // The only word that is not English.
-    assert_eq!(records_of(&[system.clone(), b"root".to_vec()], gbk), (2, vec![]));
-    assert_eq!(records_of(&[system.clone(), b"root".to_vec()], "").0, 1);
-    // Names in UTF-8 are still accepted beside a damaged one.
-    let names = [jose.clone(), damaged, jose.clone(), "\u{4e2d}".into()];
-    assert_eq!(records_of(&names, "").0, 3);
-    assert_eq!(records_of(&names, gbk).0, 0);
-    // One invalid name makes the implausible ones count as another encoding, despite the valid names.
-    let joined = [jose.clone(), jose.clone(), jose.clone(), china.clone(), system.clone()];
-    assert_eq!(records_of(&joined, "").0, 3);
-    // `encoding_is_certain` overrides the detection.
-    let certain = |encoding: &str| format!("encoding = \"{encoding}\"\nencoding_is_certain = true");
-    assert_eq!(records_of(&[jose], &certain("gbk")), (1, vec![]));
-    assert_eq!(records_of(&[china, system], &certain("utf-8")).0, 1);
-}
-
-/// Names in Big5 or Shift_JIS are also valid GBK, and would be permanently garbled.
-#[test]
-fn a_file_in_another_encoding_than_declared_is_rejected() {
-    let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
-    let names = characters.iter().flat_map(|first| characters.map(|last| format!("{first}{last}")));
-    let names = names.collect::<Vec<_>>();
-    for written in [encoding_rs::GBK, encoding_rs::BIG5, encoding_rs::SHIFT_JIS] {
-        let log = names.iter().map(|name| written.encode(name).0.into_owned()).collect::<Vec<_>>();
-        for declared in [encoding_rs::GBK, encoding_rs::BIG5, encoding_rs::SHIFT_JIS, encoding_rs::GB18030] {
-            let (written, declared) = (written.name(), declared.name());
-            let (records, faults) = records_of(&log, &format!("encoding = \"{declared}\""));
-            let is_right = written == declared || (written, declared) == ("GBK", "gb18030");
-            assert_eq!(
-                records,
-                if is_right { names.len() } else { 0 },
-                "{written} as {declared}: {faults:?}"
-            );
-            let certain = format!("encoding = \"{declared}\"\nencoding_is_certain = true");
-            assert!(is_right || records_of(&log, &certain).0 > 0, "{written} as {declared}");
-        }
-    }
-}
-
-/// Texts that are unusual or give little evidence must not be refused if the mapping is right.
 #[test]
 fn a_file_in_the_encoding_that_the_mapping_names_is_read_whatever_its_texts_are() {
     use encoding_rs::{BIG5, EUC_JP, EUC_KR, GB18030, GBK, SHIFT_JIS, WINDOWS_1251};
@@ -282,12 +376,6 @@ fn a_file_in_the_encoding_that_the_mapping_names_is_read_whatever_its_texts_are(
         let setting = format!("encoding = \"{}\"", encoding.name());
         assert_eq!(records_of(&log, &setting), (log.len(), vec![]), "{}: {texts:?}", encoding.name());
     }
-    // Cyrillic text is not accepted in a Latin or another Cyrillic encoding.
-    let log = russian.iter().map(|text| WINDOWS_1251.encode(text).0.into_owned()).collect::<Vec<_>>();
-    for other in ["windows-1252", "koi8-r", "iso-8859-5"] {
-        let (records, faults) = records_of(&log, &format!("encoding = \"{other}\""));
-        assert_eq!(records, 0, "{other}: {faults:?}");
-    }
 }
 
 /// Reading the whole file as UTF-16 would lose the first access and garble another.
@@ -301,34 +389,11 @@ fn a_log_that_switches_to_utf_16_keeps_its_earlier_rows_and_reports_the_rest() {
     assert!(rows.len() > 3 && rows[0].is_ok() && rows[1..].iter().all(Result::is_err), "{rows:?}");
 }
 
-/// The ASCII rows would otherwise be lost, as the start of the next row's first value.
-#[test]
-fn ascii_lines_within_utf_16_are_reported() {
-    let utf16 = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>();
-    let mapping =
-        CSV.replace("format = \"csv\"", "format = \"text\"\nrow = '(?<id>[^,]+),(?<day>[^,]+),(?<ok>.*)'");
-    // The merged row is longer than the ordinary ones.
-    let mapping = mapping.replace("row_bytes_max = 64", "row_bytes_max = 640");
-    for ascii in ["carl,0,yes\r\ndora,0,yes\r\n", "carla,0,yes\r\ndora,0,yes\r\n"] {
-        let log =
-            [utf16("\u{feff}bob,0,yes\r\n"), ascii.into(), utf16("emma,0,yes\r\nfred,0,yes\r\n")].concat();
-        let rows = read_as("log", &log, &mapping);
-        assert!(rows[0].is_ok(), "{rows:?}");
-        let fault = rows[1].as_ref().unwrap_err().to_string();
-        assert!(fault.contains("line 2: contains ASCII lines"), "{fault}");
-        // This is also true if the ASCII has an odd length, which misaligns the characters after it.
-        assert_eq!(rows.iter().filter(|row| row.is_ok()).count(), 2);
-    }
-    let chinese =
-        "\u{4e2d}\u{6587}\u{7cfb}\u{7edf}\u{6570}\u{636e}\u{5171}\u{4eab}\u{5ba1}\u{8ba1}".repeat(3);
-    let rows = read_as("log", &utf16(&format!("\u{feff}{chinese},0,yes\n")), &mapping);
-    assert!(rows[0].is_ok(), "{rows:?}");
-}
-
 /// A row must not be skipped because the value that `only` tests is garbled.
 #[test]
 fn bytes_that_the_named_encoding_does_not_have_make_a_row_unreadable() {
-    let only = "encoding = \"gbk\"\nonly = { field = \"id\", equals = \"\u{4e2d}\" }";
+    let only =
+        "encoding = \"gbk\"\nencoding_is_certain = true\nonly = { field = \"id\", equals = \"\u{4e2d}\" }";
     let garbled = [&in_gbk("\u{4e2d}")[..], b"\xff"].concat();
     let (records, faults) = records_of(&[in_gbk("\u{4e2d}"), garbled], only);
     assert_eq!((records, faults.len()), (1, 1));
@@ -361,78 +426,24 @@ fn an_unmapped_column_may_hold_anything() {
 fn half_a_character_in_an_unmapped_column_is_ignored_if_the_encoding_is_certain() {
     let csv = b"id,day,ok,note\n\xbc\xd7-1,0,yes,\xb1\xb8\xd7\n";
     let named = CSV.replace("[record]", "encoding = \"gbk\"\n[record]");
-    assert_eq!(first(csv, &named).unwrap_err(), RowFault::InvalidEncoding { encoding: "GBK" });
+    assert!(refusal(csv, &named).contains("not valid GBK"));
     let certain = named.replace("[record]", "encoding_is_certain = true\n[record]");
     first(csv, &certain).unwrap();
     let in_mapped = b"id,day,ok,note\n\xbc\xd7-\xbc,0,yes,\n";
     assert_eq!(first(in_mapped, &certain).unwrap_err(), RowFault::InvalidEncoding { encoding: "GBK" });
 }
 
-/// Any caller can send thirty names in UTF-8. That must not block the other rows of a GBK log.
 #[test]
-fn a_few_texts_in_another_encoding_do_not_block_other_rows() {
-    let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
-    let words = characters
-        .iter()
-        .flat_map(|first| characters.map(|last| format!("{first}{last}")))
-        .collect::<Vec<_>>();
-    let names = words.iter().flat_map(|first| words.iter().take(4).map(move |last| format!("{first}{last}")));
-    let good: Vec<_> = names.map(|name| in_gbk(&name)).collect();
-    let mapping = "encoding = \"gb18030\"";
-    assert_eq!(records_of(&good, mapping), (144, vec![]));
-    let sent = |encoding: &'static encoding_rs::Encoding| {
-        words[..30].iter().map(|name| encoding.encode(name).0.into_owned()).collect::<Vec<_>>()
-    };
-    let utf8 = sent(encoding_rs::UTF_8);
-    let (records, faults) = records_of(&[&utf8[..], &good].concat(), mapping);
-    assert_eq!((records, faults.len()), (144, 30), "{faults:?}");
-    // Also where there are fewer others.
-    assert_eq!(records_of(&[&utf8[..], &good[..20]].concat(), mapping).0, 20);
-    // Text that is valid in the log's encoding may be accepted, whatever its sender meant.
-    let (records, faults) = records_of(&[&sent(encoding_rs::BIG5)[..], &good].concat(), mapping);
-    assert!(records >= 144 && records + faults.len() == 174, "{faults:?}");
-    // Bytes that are not text in any encoding are no evidence about the other rows.
-    let noise = vec![b"a\xff".to_vec(); 9];
-    assert_eq!(records_of(&[&noise[..], &good[..9]].concat(), mapping).0, 9);
-    let jose = "Jos\u{e9}".as_bytes().to_vec();
-    assert_eq!(records_of(&[&noise[..], &[jose]].concat(), "").0, 1);
-    // Nor are a few bytes that are invalid in the log's encoding.
-    let broken: Vec<_> = (0x81..0x85).map(|byte| vec![b'a', byte]).collect();
-    for count in [9, 26, 144] {
-        assert_eq!(records_of(&[&broken[..], &good[..count]].concat(), mapping).0, count, "{count}");
-    }
-}
-
-/// Thirty names that one caller sends first must not outweigh many rows from fewer people.
-#[test]
-fn a_few_names_that_fill_most_of_a_log_decide_its_encoding() {
-    use encoding_rs::{Encoding, GBK, SHIFT_JIS};
-    let encode_names = |characters: [&str; 6], encoding: &'static Encoding| {
-        let names = characters.iter().flat_map(|first| characters.map(|last| format!("{first}{last}")));
-        names.map(|name| encoding.encode(&name).0.into_owned()).collect::<Vec<_>>()
-    };
-    let characters = ["\u{4f50}", "\u{85e4}", "\u{9234}", "\u{6728}", "\u{9ad8}", "\u{6a4b}"];
-    let japanese = encode_names(characters, SHIFT_JIS);
-    let chinese = encode_names(["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"], GBK);
-    let often = |names: &[Vec<u8>]| names[..25].iter().cycle().take(2_000).cloned().collect::<Vec<_>>();
-    let (good, _) = records_of(&[&japanese[..30], &often(&chinese)].concat(), "encoding = \"gb18030\"");
-    assert!(good >= 2_000, "{good}");
-    let (good, _) = records_of(&[&japanese[..30], &often(&japanese)].concat(), "encoding = \"gb18030\"");
-    assert_eq!(good, 0);
-}
-
-/// One caller's invalid byte must not block every name that has only these letters.
-#[test]
-fn a_few_invalid_bytes_do_not_block_arabic_names() {
+fn a_few_invalid_bytes_do_not_block_other_names_if_the_encoding_is_certain() {
     let names = ["\u{645}\u{62d}\u{645}\u{62f}", "\u{631}\u{634}\u{627}", "\u{644}\u{64a}\u{644}\u{649}"];
     let mut ids: Vec<Vec<u8>> = names.iter().cycle().take(300).map(|name| name.as_bytes().to_vec()).collect();
     ids.push(b"caf\xe9".to_vec());
-    assert_eq!(records_of(&ids, ""), (300, vec![RowFault::NotUtf8]));
+    assert_eq!(records_of(&ids, "encoding_is_certain = true"), (300, vec![RowFault::NotUtf8]));
 }
 
 /// The GBK word for "system" is also valid UTF-8, and would permanently become two Greek letters.
 #[test]
 fn a_gbk_word_is_not_read_as_utf_8_in_a_short_file() {
     let csv = b"id,day,ok,note\n\xcf\xb5\xcd\xb3,0,yes,\xcd\xf5\n";
-    assert_eq!(first(csv, CSV).unwrap_err(), RowFault::NotUtf8);
+    assert!(refusal(csv, CSV).contains(SET_ENCODING));
 }

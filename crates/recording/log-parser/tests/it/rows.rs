@@ -60,6 +60,16 @@ pub(crate) fn read(path: &Path, mapping: &str) -> Vec<Result<Row, IntakeError>> 
     Rows::open(path, &mapping, import()).unwrap().collect()
 }
 
+/// The message with which a file is refused before any of its rows.
+#[track_caller]
+pub(crate) fn refusal(content: &[u8], mapping: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let mapping = Mapping::parse("mapping.toml", mapping).unwrap();
+
+    let opened = Rows::open(&file(&folder, "log", content), &mapping, import());
+    opened.err().expect("the file is refused").to_string()
+}
+
 /// Reads a temporary file with this name and content.
 pub(crate) fn read_as(name: &str, content: &[u8], mapping: &str) -> Vec<Result<Row, IntakeError>> {
     read(&file(&tempfile::tempdir().unwrap(), name, content), mapping)
@@ -204,35 +214,25 @@ fn gzip_is_known_by_its_first_bytes_and_gives_the_same_records() {
     let (head, tail) = text.split_at(text.len() / 3);
     let zipped = [gzip(head.as_bytes()), gzip(tail.as_bytes())].concat();
     assert_eq!(plain_rows.len(), 500);
-    // A compressed file may be compressed again in transit.
-    for zipped in [gzip(&zipped), zipped] {
-        let zipped = file(&folder, "same.jsonl", &zipped);
-        let zipped_rows: Vec<_> = read(&zipped, XROAD).into_iter().map(Result::unwrap).collect();
-        assert_eq!(plain_rows, zipped_rows);
-    }
+    let zipped_rows: Vec<_> =
+        read(&file(&folder, "same.jsonl", &zipped), XROAD).into_iter().map(Result::unwrap).collect();
+    assert_eq!(plain_rows, zipped_rows);
+
+    assert!(refusal(&gzip(&zipped), XROAD).contains("compressed with gzip twice; decompress it first"));
 }
 
-/// `gzip -d` accepts such NUL bytes too. Members after them must be read.
+/// Further members may follow those bytes.
 #[test]
-fn nul_bytes_after_gzip_data_are_skipped_and_other_bytes_are_reported() {
-    let folder = tempfile::tempdir().unwrap();
-    let row = format!("{}\n", xroad_line("Client", "RestTest", ""));
-    let member = gzip(row.as_bytes());
-    let two = member.repeat(2);
-    for zeros in [1, 512, 200_000] {
-        let tape = [&two[..], &vec![0; zeros]].concat();
-        for (tapes, rows) in [(1, 2), (3, 6)] {
-            let path = file(&folder, "tape.gz", &tape.repeat(tapes));
-            assert_eq!(read(&path, XROAD).into_iter().map(Result::unwrap).count(), rows, "{zeros}");
-        }
+fn bytes_after_gzip_data_are_reported() {
+    let member = gzip(format!("{}\n", xroad_line("Client", "RestTest", "")).as_bytes());
+
+    for rest in [&[0; 512][..], b"much more rubbish"] {
+        let message = refusal(&[&member, rest, &member].concat(), XROAD);
+        assert!(message.contains("gzip data is damaged, so no row was imported"), "{message}");
     }
-    for rest in [&b"rubbish"[..], b"\0\0rubbish"] {
-        let path = file(&folder, "tape.gz", &[&two[..], rest].concat());
-        let rows = read(&path, XROAD);
-        assert_eq!(rows.len(), 3);
-        let message = rows[2].as_ref().unwrap_err().to_string();
-        assert!(message.contains("damaged after row 2: trailing bytes are neither gzip data"), "{message}");
-    }
+
+    let rows = read_as("log.gz", &[&member[..], b"rubbish"].concat(), XROAD);
+    assert!(matches!(&rows[..], [Ok(_), Err(IntakeError::File(_))]), "{rows:?}");
 }
 
 #[test]
@@ -253,7 +253,7 @@ fn a_bad_row_is_a_typed_error_and_loses_no_other_row() {
             None,
             RowFault::NotAnObject { what: "another type of JSON value, or a duplicate field", column: 29 },
         ),
-        (b"{\"messageId\":\"\xff\"}".to_vec(), None, RowFault::NotUtf8),
+        (b"{\"messageId\":\xff}".to_vec(), None, RowFault::NotUtf8),
         (long.into_bytes(), None, RowFault::TooLarge { bytes_max: 1_048_576 }),
         (good.replace("1603802102192", "null").into_bytes(), Some("requestInTs"), RowFault::MissingTime),
         (good.replace("1603802102192", "\"noon\"").into_bytes(), Some("requestInTs"), RowFault::NoTime),
@@ -325,7 +325,8 @@ fn truncated_gzip_says_after_which_row_at_every_length() {
     let mut most = 0;
     for length in 2..zipped.len() {
         let path = file(&folder, "cut.jsonl.gz", &zipped[..length]);
-        let mut rows: Vec<_> = Rows::open(&path, &mapping, import()).unwrap().collect();
+        let opened = Rows::open(&path, &mapping, import());
+        let mut rows: Vec<_> = opened.map_or_else(|error| vec![Err(error.into())], Iterator::collect);
         let last = rows.pop().expect("an error at least");
         let whole = rows.len() as u64;
         assert!(rows.iter().all(Result::is_ok), "length {length}");

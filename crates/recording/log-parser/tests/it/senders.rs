@@ -4,7 +4,7 @@ use muniment_core::v1::record::Body;
 use muniment_log_parser::{IntakeError, Mapping, Row, RowFault, Rows};
 use serde_json::Value;
 
-use crate::rows::{CSV, NGINX, XROAD, file, import, read, read_as, xroad_line};
+use crate::rows::{CSV, NGINX, XROAD, file, import, read, read_as, refusal, xroad_line};
 
 /// Values that the ledger refuses in most fields, or that are not valid text.
 const CHOSEN: [&str; 9] = [
@@ -384,7 +384,7 @@ fn gateway_in(format: &str) -> String {
 }
 
 #[test]
-fn an_invalid_byte_keeps_no_request_out() {
+fn an_invalid_byte_keeps_no_request_out_if_the_encoding_is_certain() {
     use encoding_rs::{Encoding, GBK, UTF_8};
     let characters = ["\u{738b}", "\u{6797}", "\u{9ad8}", "\u{6c5f}", "\u{65b9}", "\u{91d1}"];
     let chinese = |encoding: &'static Encoding| {
@@ -401,33 +401,31 @@ fn an_invalid_byte_keeps_no_request_out() {
         ),
     ];
     for (mapping, [head, before, after]) in formats {
-        let read = |names: &[Vec<u8>], setting: &str| {
+        let log = |names: &[Vec<u8>]| {
             let lines = names.iter().flat_map(|name| [before.as_bytes(), name, after.as_bytes()].concat());
-            let log: Vec<u8> = head.bytes().chain(lines).collect();
-            read_as("log", &log, &format!("{setting}\n{mapping}"))
+            head.bytes().chain(lines).collect::<Vec<u8>>()
         };
+
         let plain = vec![b"ann".to_vec()];
         for (names, sent, setting) in [
-            // This byte is not text in any other encoding either.
             (&plain, &b"a\xff"[..], ""),
             (&plain, b"a\xff", "encoding = \"gb18030\""),
-            // The other names confirm the log's encoding, first UTF-8 and then GBK.
             (&chinese(UTF_8), b"\xbc\xd7", ""),
             (&chinese(GBK), b"\xbc\xff", "encoding = \"gbk\""),
-            (&plain, b"\xbc\xd7", "encoding_is_certain = true"),
+            (&plain, b"\xbc\xd7", ""),
         ] {
-            let rows = read(&[&names[..], &[sent.to_vec()]].concat(), setting);
+            let log = log(&[&names[..], &[sent.to_vec()]].concat());
+            assert!(refusal(&log, &format!("{setting}\n{mapping}")).contains("`encoding_is_certain = true`"));
+
+            let rows = read_as("log", &log, &format!("encoding_is_certain = true\n{setting}\n{mapping}"));
             let found: Vec<_> = rows.iter().map(|row| consumer(row.as_ref().unwrap())).collect();
             assert!(found.ends_with(&["text:withheld"]) && found.len() == names.len() + 1, "{found:?}");
             assert_eq!(found.iter().filter(|name| **name == "text:withheld").count(), 1);
         }
-        // Names that are not in the mapping's encoding are reported, not withheld, also in joined logs.
-        for (names, good) in
-            [(&chinese(GBK)[..1], 0), (&chinese(GBK), 0), (&[chinese(UTF_8), chinese(GBK)].concat(), 36)]
-        {
-            let rows = read(names, "");
-            let found: Vec<_> = rows.iter().flatten().map(consumer).collect();
-            assert!(found.len() == good && !found.contains(&"text:withheld"), "{found:?}");
+
+        // Names that are not in the mapping's encoding are not withheld, also in joined logs.
+        for names in [&chinese(GBK)[..1], &chinese(GBK), &[chinese(UTF_8), chinese(GBK)].concat()] {
+            assert!(refusal(&log(names), &mapping).contains("set `encoding` in the mapping"));
         }
     }
 }
