@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use muniment_client::Class;
 use muniment_core::verify::Outcome;
+use muniment_import::ImportError;
 use muniment_io::UsageError;
 use muniment_log_parser::{FileError, MappingError};
 
@@ -93,21 +94,19 @@ impl Exit {
         if error.downcast_ref::<io::Error>().is_some_and(is_closed) {
             return Self::OutputClosed;
         }
-        let unusable_file = |error: &FileError| {
-            matches!(
-                error,
-                FileError::Open { .. }
-                    | FileError::Header { .. }
-                    | FileError::Encoding { .. }
-                    | FileError::Citation { .. }
-            )
-        };
+        match error.downcast_ref::<ImportError>() {
+            Some(ImportError::Io(error)) if is_closed(error) => return Self::OutputClosed,
+            Some(error) => return Self::of_class(error.class()),
+            None => {}
+        }
+        if let Some(error) = error.downcast_ref::<muniment_bridge::BridgeError>() {
+            return Self::of_class(error.class());
+        }
         if error.is::<UsageError>()
             || error.is::<muniment_findings::Refusal>()
             || error.is::<muniment_client::OptionsError>()
             || error.is::<MappingError>()
-            || error.is::<muniment_import::Unusable>()
-            || error.downcast_ref().is_some_and(unusable_file)
+            || error.downcast_ref().is_some_and(FileError::is_unusable)
         {
             Self::Malformed
         } else {

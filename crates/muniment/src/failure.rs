@@ -47,6 +47,7 @@ mod tests {
     use muniment_client::{Error, OptionsError};
     use muniment_core::RequestId;
     use muniment_core::trust::TrustFile;
+    use muniment_import::ImportError;
     use muniment_log_parser::FileError;
 
     use super::*;
@@ -77,6 +78,20 @@ mod tests {
         let lines: Vec<&str> = text.lines().collect();
         assert!(lines[0].ends_with("last error: no response"), "{text}");
         assert_eq!(lines[1..], ["muniment: what to do: retry"]);
+    }
+
+    #[test]
+    fn an_import_keeps_the_exit_code_and_the_call_of_its_cause() {
+        let (request_id, last) = (RequestId([0; 16]), "no response".to_owned());
+        let source = Error::OutcomeUnknown { call: "Submit", request_id, tries: 2, last };
+        let expected = format!("stopped: {source}");
+
+        let error = anyhow::Error::new(ImportError::Stopped { consequence: "stopped", source });
+        assert_eq!((Exit::of(&error), message(&error)), (Exit::Undecidable, expected));
+        assert!(failed_call(&error).is_some());
+
+        let closed = ImportError::Io(io::ErrorKind::BrokenPipe.into());
+        assert_eq!(Exit::of(&closed.into()), Exit::OutputClosed);
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::anyhow;
 use clap::Args;
-use muniment_bridge::{Bridge, Config, ConfigError, Context};
+use muniment_bridge::{Bridge, BridgeError, Config, Context};
 use muniment_client::Client;
 use muniment_io::{UsageError, console};
 use muniment_log_parser::Mapping;
@@ -48,15 +48,18 @@ pub(super) async fn run(
         );
         Ok(Context { client, bureau, certificate, import_key, is_new_key: arguments.new_key })
     };
-    let bridge = Bridge::start(&config, &open, &read_mapping).await.map_err(|error| {
-        let usage = |error: ConfigError| UsageError(format!("{}: {error}", arguments.file.display())).into();
-        error.downcast().map_or_else(|other| other, usage)
-    })?;
+    let bridge =
+        Bridge::start(&config, &open, &read_mapping).await.map_err(|error| match error.downcast_ref() {
+            Some(BridgeError::Config(what)) => {
+                UsageError(format!("{}: {what}", arguments.file.display())).into()
+            }
+            _ => error,
+        })?;
     for (name, address) in bridge.addresses() {
         console::result(format_args!("{name} {address}"))?;
     }
     tokio::select! {
-        failed = bridge.wait() => failed.map(|()| Exit::Ok),
+        failed = bridge.wait() => Ok(failed.map(|()| Exit::Ok)?),
         _ = terminated.recv() => Ok(Exit::Ok),
     }
 }

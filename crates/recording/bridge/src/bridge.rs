@@ -1,18 +1,19 @@
 //! Opens the bridge's files and ports, and runs its tasks.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::fs::File;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::bail;
 use muniment_log_parser::Mapping;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::TcpListener;
 
-use crate::config::{Config, ConfigError, IntakeConfig};
+use crate::config::{Config, IntakeConfig};
 use crate::context::{Context, Running, Tasks};
+use crate::error::BridgeError;
 use crate::expiry::{Certificates, INTAKE};
 use crate::listener::{BySource, serve};
 use crate::metrics::Metrics;
@@ -34,12 +35,12 @@ impl Bridge {
     /// source's `context`, and `read_mapping` the configuration's directory and a source's `mapping`.
     ///
     /// # Errors
-    /// [`ConfigError`], an error of `open`, or if a file `pending` cannot be read.
-    pub async fn start(
+    /// A [`BridgeError`], or an error of `open`.
+    pub async fn start<E: From<BridgeError> + Display>(
         config: &Config,
-        open: &dyn Fn(Option<&str>) -> anyhow::Result<Context>,
-        read_mapping: &dyn Fn(&Path, &Path) -> anyhow::Result<Mapping>,
-    ) -> anyhow::Result<Self> {
+        open: &dyn Fn(Option<&str>) -> Result<Context, E>,
+        read_mapping: &dyn Fn(&Path, &Path) -> Result<Mapping, E>,
+    ) -> Result<Self, E> {
         let sources = Source::load_all(config, read_mapping)?;
         // The usual soft limit of 1,024 files is less than one listener's connections.
         let maximum = getrlimit(Resource::Nofile).maximum;
@@ -51,32 +52,42 @@ impl Bridge {
         for (name, sources) in by_context(&sources) {
             contexts.push(Running::start(open(name.as_deref())?, name, sources, &mut bridge.tasks)?);
         }
-        let state =
-            config.state.as_ref().filter(|_| config.intake.is_some()).map(|state| config.dir.join(state));
-        let rejects = state.as_ref().map(|state| bridge.open_state(state, &sources)).transpose()?;
-        let metrics = Arc::new(Metrics::new(&sources, rejects.clone(), certificates(config, &contexts)));
-        if let (Some(intake), Some(state), Some(rejects)) = (&config.intake, state, rejects) {
-            let handlers =
-                by_source(&contexts, |it| it.intake(&state, (&metrics, &rejects), &mut bridge.tasks))?;
-            let (tls, listener) = (tls(config, intake)?, bridge.bind("intake", intake.listen).await?);
-            bridge.spawn(serve(listener, tls, handlers));
-        }
-        if let Some(check) = &config.check {
-            let listener = bridge.bind("check", check.listen).await?;
-            bridge.spawn(serve(listener, None, by_source(&contexts, |it| Ok(it.check(check, &metrics)))?));
-            for table in sources.values().flat_map(|it| &it.check).flat_map(|it| it.tables.clone()) {
-                bridge.spawn(async move { table.reload().await });
-            }
-        }
-        if let Some(internal) = &config.internal {
-            let listener = bridge.bind("internal", internal.listen).await?;
-            bridge.spawn(serve(listener, None, metrics));
-        }
+        bridge.listen(config, &sources, &contexts).await?;
         Ok(bridge)
     }
 
-    fn open_state(&mut self, state: &Path, sources: &Sources) -> Result<Arc<Rejects>, ConfigError> {
-        let unusable = |error| ConfigError::at(format!("state {}", state.display()), error);
+    async fn listen(
+        &mut self,
+        config: &Config,
+        sources: &Sources,
+        contexts: &[Running],
+    ) -> Result<(), BridgeError> {
+        let state =
+            config.state.as_ref().filter(|_| config.intake.is_some()).map(|state| config.dir.join(state));
+        let rejects = state.as_ref().map(|state| self.open_state(state, sources)).transpose()?;
+        let metrics = Arc::new(Metrics::new(sources, rejects.clone(), certificates(config, contexts)));
+        if let (Some(intake), Some(state), Some(rejects)) = (&config.intake, state, rejects) {
+            let handlers =
+                by_source(contexts, |it| it.intake(&state, (&metrics, &rejects), &mut self.tasks))?;
+            let (tls, listener) = (tls(config, intake)?, self.bind("intake", intake.listen).await?);
+            self.spawn(serve(listener, tls, handlers));
+        }
+        if let Some(check) = &config.check {
+            let listener = self.bind("check", check.listen).await?;
+            self.spawn(serve(listener, None, by_source(contexts, |it| Ok(it.check(check, &metrics)))?));
+            for table in sources.values().flat_map(|it| &it.check).flat_map(|it| it.tables.clone()) {
+                self.spawn(async move { table.reload().await });
+            }
+        }
+        if let Some(internal) = &config.internal {
+            let listener = self.bind("internal", internal.listen).await?;
+            self.spawn(serve(listener, None, metrics));
+        }
+        Ok(())
+    }
+
+    fn open_state(&mut self, state: &Path, sources: &Sources) -> Result<Arc<Rejects>, BridgeError> {
+        let unusable = |error| BridgeError::config(format!("state {}", state.display()), error);
         self.lock = Some(pending::lock(state).map_err(unusable)?);
         Ok(Arc::new(Rejects::open(state, sources.keys()).map_err(unusable)?))
     }
@@ -90,15 +101,21 @@ impl Bridge {
     /// Waits until a task fails.
     ///
     /// # Errors
-    /// Always. [`muniment_import::Unusable`] if the import key is not the bureau's.
-    pub async fn wait(mut self) -> anyhow::Result<()> {
-        self.tasks.join_next().await.transpose()?.transpose()?;
-        bail!("a task of the bridge has stopped")
+    /// Always. [`BridgeError::Key`] if the import key is not the bureau's.
+    pub async fn wait(mut self) -> Result<(), BridgeError> {
+        match self.tasks.join_next().await {
+            Some(Ok(Err(error))) => Err(error),
+            Some(Err(panic)) => Err(BridgeError::Failed(panic.to_string())),
+            Some(Ok(Ok(()))) | None => {
+                Err(BridgeError::Failed("a task of the bridge has stopped".to_owned()))
+            }
+        }
     }
 
-    async fn bind(&mut self, name: &'static str, address: SocketAddr) -> Result<TcpListener, ConfigError> {
-        let failed =
-            |error| ConfigError::at(format!("{name}.listen"), format!("cannot listen on {address}: {error}"));
+    async fn bind(&mut self, name: &'static str, address: SocketAddr) -> Result<TcpListener, BridgeError> {
+        let failed = |error| {
+            BridgeError::config(format!("{name}.listen"), format!("cannot listen on {address}: {error}"))
+        };
         let listener = TcpListener::bind(address).await.map_err(failed)?;
         self.addresses.push((name, listener.local_addr().map_err(failed)?));
         Ok(listener)
@@ -120,8 +137,8 @@ fn by_context(sources: &Sources) -> BTreeMap<Option<String>, Sources> {
 /// Makes one handler for each context, and routes all sources of that context to it.
 fn by_source<H>(
     contexts: &[Running],
-    mut handler: impl FnMut(&Running) -> anyhow::Result<Arc<H>>,
-) -> anyhow::Result<Arc<BySource<H>>> {
+    mut handler: impl FnMut(&Running) -> Result<Arc<H>, BridgeError>,
+) -> Result<Arc<BySource<H>>, BridgeError> {
     let mut handlers = BTreeMap::new();
     for context in contexts {
         let handler = handler(context)?;
@@ -139,9 +156,9 @@ fn certificates(config: &Config, contexts: &[Running]) -> Certificates {
     Certificates(intake.chain(contexts.iter().map(Running::certificate)).collect())
 }
 
-fn tls(config: &Config, intake: &IntakeConfig) -> Result<Option<TlsIdentity>, ConfigError> {
+fn tls(config: &Config, intake: &IntakeConfig) -> Result<Option<TlsIdentity>, BridgeError> {
     let files = intake.certificate.as_ref().zip(intake.key.as_ref());
     let opened =
         files.map(|(certificate, key)| TlsIdentity::open(config.dir.join(certificate), config.dir.join(key)));
-    opened.transpose().map_err(|what| ConfigError::at("intake", what))
+    opened.transpose().map_err(|what| BridgeError::config("intake", what))
 }

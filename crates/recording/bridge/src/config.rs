@@ -1,27 +1,15 @@
 //! The bridge's configuration file.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
-use thiserror::Error;
 
 use crate::check::Mark;
 use crate::envelope::Envelope;
-
-/// The configuration, or a file or address that it names, cannot be used.
-#[derive(Debug, Error)]
-#[error("{0}")]
-pub struct ConfigError(String);
-
-impl ConfigError {
-    pub(crate) fn at(key: impl Display, what: impl Display) -> Self {
-        Self(format!("{key}: {what}"))
-    }
-}
+use crate::error::BridgeError;
 
 /// A parsed configuration.
 #[derive(Debug, Deserialize)]
@@ -138,16 +126,16 @@ impl Config {
     ///
     /// # Errors
     /// If the file is unreadable or invalid.
-    pub fn read(file: &Path) -> Result<Self, ConfigError> {
+    pub fn read(file: &Path) -> Result<Self, BridgeError> {
         let text =
-            muniment_io::read_small_text(file).map_err(|error| ConfigError::at(file.display(), error))?;
-        let config = Self::parse(&text).map_err(|error| ConfigError::at(file.display(), error))?;
+            muniment_io::read_small_text(file).map_err(|error| BridgeError::config(file.display(), error))?;
+        let config = Self::parse(&text).map_err(|error| BridgeError::config(file.display(), error))?;
         Ok(Self { dir: file.parent().unwrap_or(Path::new(".")).to_owned(), ..config })
     }
 
-    fn parse(text: &str) -> Result<Self, ConfigError> {
-        let config: Self = toml::from_str(text).map_err(|error| ConfigError(error.to_string()))?;
-        let refuse = |key: &str, what: &str| Err(ConfigError::at(key, what));
+    fn parse(text: &str) -> Result<Self, BridgeError> {
+        let config: Self = toml::from_str(text).map_err(|error| BridgeError::Config(error.to_string()))?;
+        let refuse = |key: &str, what: &str| Err(BridgeError::config(key, what));
         if let Some(IntakeConfig { listen, certificate, key }) = &config.intake {
             if certificate.is_some() != key.is_some() {
                 return refuse("intake", "set both `certificate` and `key`, or neither");

@@ -10,7 +10,7 @@ use futures::FutureExt as _;
 use futures::future::try_join;
 use muniment_client::Client;
 use muniment_core::BureauNumber;
-use muniment_import::{ImportKey, Observer, Progress};
+use muniment_import::{ImportError, ImportKey, Observer, Progress};
 use muniment_io::now;
 use muniment_log_parser::Import;
 use muniment_proto::header::Freshness;
@@ -19,7 +19,8 @@ use tokio::task::JoinSet;
 use tracing::Instrument as _;
 
 use crate::check::{Check, Judge};
-use crate::config::{CheckConfig, ConfigError};
+use crate::config::CheckConfig;
+use crate::error::BridgeError;
 use crate::grants::Grants;
 use crate::intake::Intake;
 use crate::metrics::Metrics;
@@ -32,7 +33,7 @@ use crate::writer::{RETRY_INTERVAL, Writer};
 /// How long a context that a source names waits before it tries an unusable import key again.
 const KEY_RETRY_INTERVAL: Duration = Duration::from_mins(1);
 
-pub(crate) type Tasks = JoinSet<anyhow::Result<()>>;
+pub(crate) type Tasks = JoinSet<Result<(), BridgeError>>;
 
 /// A context, in whose bureau's name the bridge checks and records.
 #[derive(Clone)]
@@ -81,16 +82,16 @@ impl Running {
         name: Option<String>,
         sources: Sources,
         tasks: &mut Tasks,
-    ) -> Result<Self, ConfigError> {
+    ) -> Result<Self, BridgeError> {
         let client = &context.client;
         // The intake acts on acknowledgements without a receipt, which another bureau could falsify.
         client.keep_to_own_bureau();
-        client.check_trusted_member().map_err(|error| ConfigError::at("context", error))?;
+        client.check_trusted_member().map_err(|error| BridgeError::config("context", error))?;
 
         let base = Import::new(client.trust().ledger_id, context.bureau, BTreeMap::new(), now);
         for (name, source) in &sources {
             with_tag_keys(client, source, Arc::new(base.clone()))
-                .map_err(|what| ConfigError::at(format!("sources.{name}.tag_keys"), what))?;
+                .map_err(|what| BridgeError::config(format!("sources.{name}.tag_keys"), what))?;
         }
         let needs_grants = sources.values().any(|source| {
             source.mapping.needs_grants() || source.check.as_ref().is_some_and(|it| !it.tables.is_empty())
@@ -112,11 +113,11 @@ impl Running {
         state: &Path,
         (metrics, rejects): (&Arc<Metrics>, &Arc<Rejects>),
         tasks: &mut Tasks,
-    ) -> anyhow::Result<Arc<Intake>> {
+    ) -> Result<Arc<Intake>, BridgeError> {
         let state =
             self.name.as_ref().map_or_else(|| state.to_owned(), |name| state.join("contexts").join(name));
         let pending = Pending::open(&state)
-            .map_err(|error| ConfigError::at(format!("state {}", state.display()), error))?;
+            .map_err(|error| BridgeError::config(format!("state {}", state.display()), error))?;
         let (context, is_shared) = (self.context.clone(), self.name.is_some());
         let (left, (work, queue)) = (pending.read(&context.client)?, mpsc::unbounded_channel());
         let shared = (self.grants.clone(), Arc::clone(metrics));
@@ -153,7 +154,7 @@ impl Context {
 
     /// Opens the import key. It waits for the ledger, which shows whether the bureau's earlier imports used
     /// this key. With `keeps_trying`, a wrong key is logged and tried again, and does not stop the bridge.
-    pub(crate) async fn open_key(&self, keeps_trying: bool) -> anyhow::Result<ImportKey> {
+    pub(crate) async fn open_key(&self, keeps_trying: bool) -> Result<ImportKey, ImportError> {
         loop {
             match muniment_import::open_key(
                 &self.client,
@@ -164,9 +165,7 @@ impl Context {
             )
             .await
             {
-                Err(error) if error.is::<muniment_client::Error>() => {
-                    tokio::time::sleep(RETRY_INTERVAL).await
-                }
+                Err(ImportError::Call(_)) => tokio::time::sleep(RETRY_INTERVAL).await,
                 Err(error) if keeps_trying => {
                     tracing::error!("the intake takes no rows that need the import key: {error}");
                     tokio::time::sleep(KEY_RETRY_INTERVAL).await;

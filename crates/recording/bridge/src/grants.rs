@@ -85,7 +85,7 @@ impl Grants {
     pub(crate) async fn current(&self) -> Result<Arc<Import>, Refusal> {
         let (reply, response) = oneshot::channel();
         drop(self.requests.send(reply));
-        response.await.unwrap_or_else(|_| Err(Refusal::new("ledger", "the bridge is stopping")))
+        response.await.unwrap_or_else(|_| Err(Refusal::ledger("the bridge is stopping")))
     }
 }
 
@@ -97,7 +97,7 @@ impl Refresher {
     ) {
         let (mut waiting, mut has_failed) = (Vec::<Reply>::new(), false);
         loop {
-            let refreshed = Box::pin(self.refresh()).await.map_err(|error| Refusal::ledger(&error));
+            let refreshed = Box::pin(self.refresh()).await;
             match &refreshed {
                 Ok(import) => drop(publish.send_replace(Some(Arc::clone(import)))),
                 Err(refusal) if !has_failed => tracing::warn!("cannot read the ledger: {}", refusal.message),
@@ -117,7 +117,7 @@ impl Refresher {
     }
 
     /// Usually one call: the ledger's counts by kind show whether anything has changed.
-    async fn refresh(&mut self) -> anyhow::Result<Arc<Import>> {
+    async fn refresh(&mut self) -> Result<Arc<Import>, Refusal> {
         let statistics = self.client.statistics(Freshness::Linearizable).await?;
         let count = |matters: fn(Kind) -> bool| -> u64 {
             let kinds = statistics.by_kind.iter();

@@ -11,7 +11,7 @@ use muniment_client::Client;
 use muniment_core::v1::{Record, Side, record};
 use muniment_import::{ImportKey, Reading};
 use muniment_log_parser::{Import, IntakeError, RowFault, Rows};
-use serde_json::json;
+use serde::Serialize;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::task::block_in_place;
 use tokio::time::timeout;
@@ -68,16 +68,32 @@ struct Chunk {
     foreign: Option<&'static str>,
 }
 
+/// The body of a 200 response.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Acknowledgement {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    partial_success: Option<PartialSuccess>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct PartialSuccess {
+    error_message: &'static str,
+    /// Protobuf's JSON has 64-bit numbers as strings.
+    rejected_log_records: String,
+}
+
 impl Delivery {
     /// The body of a 200 response. Only OTLP has a field for the number of rejected rows, and that number is
     /// unknown if the request's body could not be split into rows.
     fn response(&self, envelope: Envelope) -> String {
-        if envelope != Envelope::OtlpJson || self.bad_rows.is_empty() {
-            return "{}".to_owned();
-        }
-        let (rejected, message) =
-            (self.counts.rejected.to_string(), "saved in the bridge's rejects: see its log");
-        json!({"partialSuccess": {"rejectedLogRecords": rejected, "errorMessage": message}}).to_string()
+        let has_count = envelope == Envelope::OtlpJson && !self.bad_rows.is_empty();
+        let partial_success = has_count.then(|| PartialSuccess {
+            error_message: "saved in the bridge's rejects: see its log",
+            rejected_log_records: self.counts.rejected.to_string(),
+        });
+        serde_json::to_string(&Acknowledgement { partial_success }).unwrap_or_default()
     }
 
     fn reject_row(&mut self, row: &[u8], fault: impl ToString) {
@@ -195,7 +211,7 @@ impl Intake {
         let import = source.import(&self.grants.current().await?);
         let import = block_in_place(|| with_tag_keys(&self.client, source, import))
             .map_err(|what| Refusal::new("tag_keys", what))?;
-        let stopping = || Refusal::new("ledger", "the bridge is stopping");
+        let stopping = || Refusal::ledger("the bridge is stopping");
         let key = &self.key.opened().await.ok_or_else(stopping)?;
         if source.mapping.needs_grants() && import.grants.is_empty() {
             let what = "the mapping cites by `granted_to`, but this bureau has no authorisation to cite, and \
@@ -255,9 +271,8 @@ impl Intake {
                     chunk.foreign =
                         chunk.foreign.or_else(|| self.grants.foreign(reporting_provider(&row.record)?));
                     let allowances = std::mem::take(&mut row.allowances);
-                    let event = key.event_of(row, reading).map_err(|error| Refusal::ledger(&error))?;
-                    let prepared = self.client.prepare_with(event.record, event.blind);
-                    let prepared = prepared.map_err(|error| Refusal::ledger(&error.into()))?;
+                    let event = key.event_of(row, reading).map_err(Refusal::ledger)?;
+                    let prepared = self.client.prepare_with(event.record, event.blind)?;
                     bytes += prepared.record.bytes.len();
                     delivery.counts.without_id += u64::from(!event.has_id);
                     chunk.entries.push(Entry {

@@ -6,13 +6,13 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anyhow::ensure;
 use muniment_import::ImportKey;
 use muniment_log_parser::Row;
 use tokio::sync::{Notify, watch};
 use tokio::time::timeout;
 
 use crate::context::Context;
+use crate::error::BridgeError;
 use crate::refusal::Refusal;
 
 /// How long the check may delay the first rows.
@@ -27,7 +27,7 @@ pub(crate) struct IntakeKey {
 
 impl IntakeKey {
     /// With `is_shared`, the bridge may serve other bureaus too, so an unusable key does not stop it.
-    pub(crate) async fn open(&self, context: &Context, is_shared: bool) -> anyhow::Result<ImportKey> {
+    pub(crate) async fn open(&self, context: &Context, is_shared: bool) -> Result<ImportKey, BridgeError> {
         let key = match timeout(CHECK_PATIENCE, Box::pin(context.open_key(false))).await {
             Ok(Ok(key)) => self.checked(key),
             Ok(Err(_)) => self.checked(Box::pin(context.open_key(is_shared)).await?),
@@ -42,7 +42,7 @@ impl IntakeKey {
     }
 
     /// Finishes a check that was put off. A wrong key does not stop a bridge that already serves.
-    pub(crate) async fn check_when_needed(&self, context: &Context) -> anyhow::Result<()> {
+    pub(crate) async fn check_when_needed(&self, context: &Context) -> Result<(), BridgeError> {
         if self.is_checked.load(Ordering::SeqCst) {
             return Ok(());
         }
@@ -50,7 +50,11 @@ impl IntakeKey {
         self.check_needed.notified().await;
         let key = Box::pin(context.open_key(true)).await?;
         let is_in_use = self.key.borrow().as_ref() == Some(&key);
-        ensure!(is_in_use, "the import key was replaced: start the bridge again");
+        if !is_in_use {
+            return Err(BridgeError::Failed(
+                "the import key was replaced: start the bridge again".to_owned(),
+            ));
+        }
 
         self.checked(key);
         Ok(())
@@ -71,7 +75,7 @@ impl IntakeKey {
         self.check_needed.notify_one();
         let what = "a row's ID is withheld, and the import key is not yet confirmed as that of earlier imports: \
                     send the rows again, and see the bridge's log";
-        Err(Refusal::new("ledger", what))
+        Err(Refusal::ledger(what))
     }
 
     fn checked(&self, key: ImportKey) -> ImportKey {

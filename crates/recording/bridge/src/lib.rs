@@ -15,6 +15,7 @@ mod check;
 mod config;
 mod context;
 mod envelope;
+mod error;
 mod expiry;
 mod grants;
 mod intake;
@@ -32,7 +33,8 @@ mod tag_keys;
 mod writer;
 
 pub use bridge::Bridge;
-pub use config::{Config, ConfigError};
+pub use config::Config;
 pub use context::Context;
 pub use envelope::{Envelope, Opened};
+pub use error::BridgeError;
 pub use tables::{ACCOUNTS, ROUTES, Shape};

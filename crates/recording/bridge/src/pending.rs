@@ -8,7 +8,6 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow};
 use bytes::Bytes;
 use muniment_client::{Batch, Client};
 use muniment_core::digest::record_digest;
@@ -16,6 +15,8 @@ use muniment_core::record::{self, NewRecord};
 use muniment_core::{Blind, RequestId};
 use muniment_io::draft::{Draft, Readers};
 use prost::Message as _;
+
+use crate::error::BridgeError;
 
 /// The content of the file.
 #[derive(prost::Message)]
@@ -55,17 +56,17 @@ impl Pending {
     }
 
     /// The submission that an earlier run left.
-    pub(crate) fn read(&self, client: &Client) -> anyhow::Result<Option<Batch>> {
+    pub(crate) fn read(&self, client: &Client) -> Result<Option<Batch>, BridgeError> {
+        let path = self.path.display();
         let bytes = match fs::read(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            read => read.with_context(|| format!("read {}", self.path.display()))?,
+            read => read.map_err(|error| BridgeError::Failed(format!("read {path}: {error}")))?,
         };
         decode(bytes.into(), client).map(Some).ok_or_else(|| {
-            anyhow!(
-                "{} is damaged, or is of another ledger or bureau: check the context, or wait 5 minutes after \
-                 the ledger last had no majority and remove the file",
-                self.path.display()
-            )
+            BridgeError::Failed(format!(
+                "{path} is damaged, or is of another ledger or bureau: check the context, or wait 5 minutes after \
+                 the ledger last had no majority and remove the file"
+            ))
         })
     }
 

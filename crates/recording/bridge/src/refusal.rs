@@ -2,6 +2,8 @@
 
 use std::fmt::Display;
 
+use muniment_client::{Error, QueryError};
+
 /// Every refusal is answered with 503, because common shippers discard a batch on any other error status.
 #[derive(Clone, Debug)]
 pub(crate) struct Refusal {
@@ -17,10 +19,19 @@ impl Refusal {
     }
 
     /// The ledger did not answer, or refused for a reason that is not a row's.
-    pub(crate) fn ledger(error: &anyhow::Error) -> Self {
-        match error.downcast_ref::<muniment_client::Error>() {
-            Some(error) => Self::new("ledger", format_args!("{error}; {}", error.advice())),
-            None => Self::new("ledger", error),
-        }
+    pub(crate) fn ledger(message: impl Display) -> Self {
+        Self::new("ledger", message)
+    }
+}
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Self {
+        Self::ledger(format_args!("{error}; {}", error.advice()))
+    }
+}
+
+impl From<QueryError> for Refusal {
+    fn from(error: QueryError) -> Self {
+        Self::ledger(error)
     }
 }

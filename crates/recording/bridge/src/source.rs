@@ -1,6 +1,7 @@
 //! A source: one log, with its mapping, its token and its check.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -9,8 +10,9 @@ use muniment_core::{Kind, LeafIndex};
 use muniment_log_parser::{Import, Mapping};
 
 use crate::check::Mark;
-use crate::config::{Config, ConfigError, Gateway, Mode, SourceCheckConfig, SourceConfig};
+use crate::config::{Config, Gateway, Mode, SourceCheckConfig, SourceConfig};
 use crate::envelope::Envelope;
+use crate::error::BridgeError;
 use crate::secrets::Tokens;
 use crate::tables::{ACCOUNTS, Lookup, ROUTES};
 
@@ -46,15 +48,15 @@ pub(crate) struct SourceCheck {
 
 impl Source {
     /// Reads each source's files, and refuses what would record or decide wrongly.
-    pub(crate) fn load_all(
+    pub(crate) fn load_all<E: Display>(
         config: &Config,
-        read_mapping: &dyn Fn(&Path, &Path) -> anyhow::Result<Mapping>,
-    ) -> Result<Sources, ConfigError> {
+        read_mapping: &dyn Fn(&Path, &Path) -> Result<Mapping, E>,
+    ) -> Result<Sources, BridgeError> {
         let load = |(name, source): (&String, &SourceConfig)| {
             let loaded = read_mapping(&config.dir, &source.mapping)
                 .map_err(|error| error.to_string())
                 .and_then(|mapping| Self::new(name, source, mapping, config));
-            let loaded = loaded.map_err(|what| ConfigError::at(format!("sources.{name}"), what))?;
+            let loaded = loaded.map_err(|what| BridgeError::config(format!("sources.{name}"), what))?;
             Ok((name.clone(), Arc::new(loaded)))
         };
         config.sources.iter().map(load).collect()

@@ -194,14 +194,12 @@ impl Writer {
         group: Vec<usize>,
         outcomes: &mut [Outcome],
     ) -> Result<Vec<Vec<usize>>, Refusal> {
-        let ledger = |error: Error| Refusal::ledger(&error.into());
-        let missing = self.missing(entries, group, outcomes).await;
-        let mut missing = missing.map_err(|error| Refusal::ledger(&error))?;
+        let mut missing = self.missing(entries, group, outcomes).await?;
         if missing.is_empty() {
             return Ok(Vec::new());
         }
         let new: Vec<&Entry> = missing.iter().map(|at| &entries[*at]).collect();
-        let batch = self.batch(&new).await.map_err(|error| Refusal::ledger(&error))?;
+        let batch = self.batch(&new).await?;
         block_in_place(|| self.pending.write(&batch)).map_err(|error| {
             Refusal::new("state", format_args!("cannot write to the state directory: {error}"))
         })?;
@@ -220,7 +218,7 @@ impl Writer {
                 Ok(Submitted { duplicate: true, .. }) => Outcome::Present,
                 Ok(_) => Outcome::Written,
                 Err(error) if is_bad_record(&error) => Outcome::Rejected(error.to_string().into()),
-                Err(error) => return Err(ledger(error)),
+                Err(error) => return Err(error.into()),
             };
         }
         Ok(Vec::new())
@@ -228,7 +226,7 @@ impl Writer {
 
     /// Builds the batch for the entries that the ledger lacks. Quotas are charged here, because only after
     /// the lookup is it known which rows will be written, and in which order.
-    async fn batch(&self, entries: &[&Entry]) -> anyhow::Result<Batch> {
+    async fn batch(&self, entries: &[&Entry]) -> Result<Batch, Refusal> {
         let allowances: Vec<Allowance> = entries.iter().flat_map(|it| it.allowances.clone()).collect();
         let mut quotas = Quotas::default();
         quotas.load(&self.client, &allowances, Freshness::Linearizable).await?;
@@ -238,7 +236,7 @@ impl Writer {
         for entry in entries {
             let mut prepared = entry.prepared.clone();
             if !entry.allowances.is_empty() {
-                let mut record = record::decode(&prepared.record.bytes, None)?;
+                let mut record = record::decode(&prepared.record.bytes, None).map_err(Refusal::ledger)?;
                 if quotas.charge(&mut record, &entry.allowances) {
                     let blind = self.key.blind_of(&mut record, entry.reading);
                     prepared = self.client.prepare_with(record, blind)?;
@@ -257,7 +255,7 @@ impl Writer {
         entries: &[Entry],
         mut group: Vec<usize>,
         outcomes: &mut [Outcome],
-    ) -> anyhow::Result<Vec<usize>> {
+    ) -> Result<Vec<usize>, Refusal> {
         if group.is_empty() {
             return Ok(group);
         }

@@ -6,12 +6,13 @@
 use std::io;
 use std::path::PathBuf;
 
-use anyhow::Context as _;
 use futures::TryStreamExt as _;
 use muniment_client::{Client, LedgerRecord, ListOptions};
 use muniment_core::{BureauNumber, Kind, LeafIndex};
 use muniment_proto::v1::RecordFilter;
 
+use crate::ImportError;
+use crate::error::During as _;
 use crate::key::{ImportKey, Name};
 use crate::tally::Tally;
 use crate::tip::Tip;
@@ -48,7 +49,7 @@ impl Cache {
         tip: Option<Tip>,
         add: impl Fn(LedgerRecord, &mut Tally<N>) -> io::Result<()>,
         progress: impl Fn(u64),
-    ) -> anyhow::Result<Tally<N>> {
+    ) -> Result<Tally<N>, ImportError> {
         let (mut table, from) = self.open(client).await?;
         let Some(tip) = tip.filter(|tip| tip.leaf >= from) else { return Ok(table) };
 
@@ -71,9 +72,9 @@ impl Cache {
 
             let position = last_read.insert(Tip { leaf: found.leaf, stub: found.stub });
             if found.record.is_none() {
-                table.set(&self.withheld(found.stub.kind), [1; N]).with_context(|| self.using())?;
+                table.set(&self.withheld(found.stub.kind), [1; N]).during(|| self.using())?;
             }
-            add(found, &mut table).with_context(|| self.using())?;
+            add(found, &mut table).during(|| self.using())?;
 
             count += 1;
             progress(count);
@@ -102,17 +103,17 @@ impl Cache {
     }
 
     /// Returns the stored table if it is valid, or else an empty one, with the first leaf that it lacks.
-    async fn open<const N: usize>(&self, client: &Client) -> anyhow::Result<(Tally<N>, LeafIndex)> {
-        let stored = Tally::open(&self.path(), &self.dir, &self.mark).with_context(|| self.using())?;
+    async fn open<const N: usize>(&self, client: &Client) -> Result<(Tally<N>, LeafIndex), ImportError> {
+        let stored = Tally::open(&self.path(), &self.dir, &self.mark).during(|| self.using())?;
 
         if let Some((table, next)) = stored
             && let Some(last) = Tip::at(client, LeafIndex(next.saturating_sub(1))).await?
-            && self.is_valid(&table, &last).with_context(|| self.using())?
+            && self.is_valid(&table, &last).during(|| self.using())?
         {
             return Ok((table, LeafIndex(next)));
         }
 
-        let empty = Tally::create(&self.path(), &self.dir).with_context(|| self.using())?;
+        let empty = Tally::create(&self.path(), &self.dir).during(|| self.using())?;
         Ok((empty, LeafIndex(0)))
     }
 
@@ -129,9 +130,9 @@ impl Cache {
         Ok(table.get(&self.read_up_to(last))? != [0; N])
     }
 
-    fn save<const N: usize>(&self, table: &mut Tally<N>, last: &Tip) -> anyhow::Result<()> {
-        table.set(&self.read_up_to(last), [1; N]).with_context(|| self.using())?;
-        table.finish(&self.mark, last.size().0).with_context(|| self.using())
+    fn save<const N: usize>(&self, table: &mut Tally<N>, last: &Tip) -> io::Result<()> {
+        table.set(&self.read_up_to(last), [1; N]).during(|| self.using())?;
+        table.finish(&self.mark, last.size().0).during(|| self.using())
     }
 
     /// The name that marks a leaf as the last one read.

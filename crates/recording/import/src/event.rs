@@ -2,9 +2,9 @@
 //! would give them, so that neither the bridge nor the importer writes a row that the other has written.
 
 use std::hash::{Hash, Hasher};
+use std::io;
 use std::ops::Range;
 
-use anyhow::anyhow;
 use muniment_core::v1::Record;
 use muniment_core::{Blind, RulesVersion};
 use muniment_log_parser::event::{self, GENERATED};
@@ -89,14 +89,12 @@ impl ImportKey {
     ///
     /// # Errors
     /// If the row needs a random ID, and the system has no random numbers.
-    pub fn event_of(&self, row: Row, reading: Reading) -> anyhow::Result<Event> {
+    pub fn event_of(&self, row: Row, reading: Reading) -> io::Result<Event> {
         let Row { mut record, refused_id, formers, earlier_tags, .. } = row;
         refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));
         let has_id = event::has_id(&mut record);
         if let Some(exchange) = event::exchange(&mut record).filter(|_| !has_id) {
-            let mut random = [0; 16];
-            getrandom::fill(&mut random).map_err(|error| anyhow!("generate an ID: {error}"))?;
-            *exchange = format!("{GENERATED}{}", letters(&random));
+            *exchange = format!("{GENERATED}{}", letters(&crate::random::<16>()?));
         }
         let former = |Former { mut record, refused_id, is_variant }| {
             refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));

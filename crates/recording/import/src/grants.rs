@@ -15,7 +15,7 @@ use muniment_proto::v1::RecordFilter;
 pub use self::listed::GrantList;
 use self::listed::Listed;
 use crate::cache::PAGE_SIZE;
-use crate::{Owners, Unusable};
+use crate::{ImportError, Owners};
 
 /// The kinds of record that grant or change an authorisation.
 pub const GRANT_KINDS: [Kind; 5] = [
@@ -42,8 +42,8 @@ pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Erro
 /// Sets the authorisations that `granted_to` chooses from. Call [`read_rules`] first.
 ///
 /// # Errors
-/// A [`muniment_client::Error`], or [`Unusable`] if there are none: every row would be flagged permanently.
-pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) -> anyhow::Result<()> {
+/// A failed call, or [`ImportError::Unusable`] if there are none: every row would be flagged permanently.
+pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) -> Result<(), ImportError> {
     let filter = Some(RecordFilter { kinds: kind_numbers(), ..RecordFilter::default() });
     let records = client.list(ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() });
     let (mut records, mut list) = (Box::pin(records), GrantList::default());
@@ -54,7 +54,7 @@ pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) 
     if import.grants.is_empty() && import.unlisted_grantors.is_empty() && import.ownerless_grants.is_empty() {
         let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
              none whose grantor has an owner";
-        return Err(Unusable(format!("{what}: import them first")).into());
+        return Err(ImportError::Unusable(format!("{what}: import them first")));
     }
     Ok(())
 }

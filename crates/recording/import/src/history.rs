@@ -9,7 +9,6 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow};
 use futures::TryStreamExt as _;
 use muniment_client::{Class, Client};
 use muniment_core::v1::Stream;
@@ -20,13 +19,14 @@ use muniment_proto::bounds::{SMALL_IMPORT_ROWS_MAX, small_import_position};
 use muniment_proto::v1::RecordFilter;
 
 use crate::cache::{Cache, mark};
+use crate::error::During as _;
 use crate::events::{self, Events};
 use crate::key::{ImportKey, Name};
 use crate::key_check::{is_accepted, open_key};
 use crate::lookup::{Exchange, find_reports};
 use crate::tip::Tip;
 use crate::wanted::Wanted;
-use crate::{Job, Observer, Progress, Unusable};
+use crate::{ImportError, Job, Observer, Progress};
 
 pub(crate) const CACHE: &str = "import.cache";
 
@@ -69,7 +69,7 @@ impl History {
         (key, dir): (ImportKey, &Path),
         wanted: Option<Wanted>,
         observer: Arc<dyn Observer>,
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self, ImportError> {
         let bureau = job.import.submitter;
         let cache = Cache {
             dir: dir.to_owned(),
@@ -80,10 +80,9 @@ impl History {
             needed_kinds: vec![job.mapping.kind()],
         };
         // Even an empty file shows a later import that there was a key.
-        state_dir::open_lock(&cache.path()).with_context(|| cache.using())?;
+        state_dir::open_lock(&cache.path()).during(|| cache.using())?;
 
-        let mut random = [0];
-        getrandom::fill(&mut random).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;
+        let [stream] = crate::random()?;
 
         let mut history = Self {
             client: client.clone(),
@@ -93,8 +92,8 @@ impl History {
             is_key_accepted: is_accepted(dir, &cache.mark),
             cache,
             tip: Tip::read(client).await?,
-            events: Events::temporary(dir).context(USING)?,
-            lookups: Some(Lookups { stream: random[0], ..Lookups::default() }),
+            events: Events::temporary(dir).during(|| USING)?,
+            lookups: Some(Lookups { stream, ..Lookups::default() }),
         };
         history.cover(wanted).await?;
 
@@ -107,7 +106,7 @@ impl History {
     }
 
     /// Reads what is needed to recognise a row.
-    pub(crate) async fn cover_row(&mut self, row: &mut Row) -> anyhow::Result<()> {
+    pub(crate) async fn cover_row(&mut self, row: &mut Row) -> Result<(), ImportError> {
         let Some(lookups) = &mut self.lookups else { return Ok(()) };
         lookups.rows_read += 1;
 
@@ -117,7 +116,7 @@ impl History {
     }
 
     /// Changes to the cache, which covers every row.
-    pub(crate) async fn cover_all(&mut self) -> anyhow::Result<()> {
+    pub(crate) async fn cover_all(&mut self) -> Result<(), ImportError> {
         if self.lookups.take().is_none() {
             return Ok(());
         }
@@ -127,7 +126,7 @@ impl History {
     }
 
     /// Fails unless the key recognises the rows of earlier imports.
-    pub(crate) async fn check_key(&mut self) -> anyhow::Result<()> {
+    pub(crate) async fn check_key(&mut self) -> Result<(), ImportError> {
         if self.is_key_accepted {
             return Ok(());
         }
@@ -135,9 +134,9 @@ impl History {
         let checked =
             Box::pin(open_key(&self.client, self.bureau, &self.key_file, false, &*self.observer)).await?;
         if checked.0 != self.cache.key.0 {
-            return Err(
-                Unusable("the import key was replaced during the import: run it again".to_owned()).into()
-            );
+            return Err(ImportError::Unusable(
+                "the import key was replaced during the import: run it again".to_owned(),
+            ));
         }
 
         self.is_key_accepted = true;
@@ -160,7 +159,7 @@ impl History {
     }
 
     /// Adds the records that the bureau has written since the import began. No row may follow.
-    pub(crate) async fn read_back(&mut self) -> anyhow::Result<()> {
+    pub(crate) async fn read_back(&mut self) -> Result<(), ImportError> {
         if self.lookups.is_none() {
             self.tip = Tip::read(&self.client).await?;
             return self.read_cache(Progress::Verifying).await;
@@ -169,13 +168,13 @@ impl History {
         let options = self.cache.records_from(self.size().next_leaf());
         let mut records = Box::pin(self.client.list(options));
         while let Some(found) = records.try_next().await? {
-            events::add(&self.cache.key, found, &mut self.events).context(USING)?;
+            events::add(&self.cache.key, found, &mut self.events).during(|| USING)?;
         }
 
         Ok(())
     }
 
-    async fn cover(&mut self, wanted: Option<Wanted>) -> anyhow::Result<()> {
+    async fn cover(&mut self, wanted: Option<Wanted>) -> Result<(), ImportError> {
         let Some(wanted) = wanted else { return self.cover_all().await };
         if wanted.needs_earlier_key() {
             self.check_key().await?;
@@ -207,13 +206,13 @@ impl History {
         };
 
         for found in reports.into_iter().filter(|found| found.leaf < size.next_leaf()) {
-            events::add(&self.cache.key, found, &mut self.events).context(USING)?;
+            events::add(&self.cache.key, found, &mut self.events).during(|| USING)?;
         }
 
         Ok(())
     }
 
-    async fn read_cache(&mut self, phase: fn(u64) -> Progress) -> anyhow::Result<()> {
+    async fn read_cache(&mut self, phase: fn(u64) -> Progress) -> Result<(), ImportError> {
         let add = |found, table: &mut Events| events::add(&self.cache.key, found, table);
         let progress = |count| self.observer.progress(phase(count));
         self.events = self.cache.read(&self.client, self.tip, add, progress).await?;

@@ -13,7 +13,7 @@ use muniment_log_parser::Rows;
 use parking_lot::Mutex;
 
 use crate::problems::{Problems, identity};
-use crate::{Job, Unusable};
+use crate::{ImportError, Job};
 
 /// The number of bytes at a file's start that are compared.
 const BEGINNING_BYTES: u64 = 16 * 1024;
@@ -32,13 +32,13 @@ impl InputFile {
     }
 
     /// Opens the file, and reports it if it was replaced.
-    pub(crate) fn open(&self, job: &Job, problems: &Mutex<Problems>) -> anyhow::Result<Rows> {
+    pub(crate) fn open(&self, job: &Job, problems: &Mutex<Problems>) -> Result<Rows, ImportError> {
         let path = self.path.as_path();
         let rows = Rows::open(path, &job.mapping, job.import.clone())?.growing(!job.complete);
         let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
         if !rows.is_rejects_file() && job.rejects.as_ref().is_some_and(is_rejects) {
             let what = "--rejects would overwrite this log: choose another file";
-            return Err(Unusable(format!("{}: {what}", path.display())).into());
+            return Err(ImportError::Unusable(format!("{}: {what}", path.display())));
         }
         if self.was_replaced() {
             let what = "the file was rotated or rewritten after the import began; import it again, together with \

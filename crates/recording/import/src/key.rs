@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use anyhow::Context as _;
 use muniment_core::v1::{LicenceIssued, Record};
 use muniment_core::{Hash, Suite};
 use muniment_log_parser::event::{self, GENERATED, WITHHELD};
 use prost::Message as _;
 
-use crate::Unusable;
+use crate::ImportError;
+use crate::error::During as _;
 use crate::origin::Fingerprint;
 
 /// The number of streams that all imports with one key share. A whole ledger tracks some 50,000 at a time.
@@ -29,11 +29,11 @@ pub(crate) type Name = [u8; 16];
 pub struct ImportKey(pub(crate) [u8; 32]);
 
 impl ImportKey {
-    pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
+    pub(crate) fn read(file: &Path) -> Result<Self, ImportError> {
         let key = muniment_io::read_small(file, 1024)
-            .with_context(|| format!("read the import key {}", file.display()))?;
+            .during(|| format!("read the import key {}", file.display()))?;
         let key = key.try_into().map_err(|_| {
-            Unusable(format!("{} is not an import key: it must have 32 bytes", file.display()))
+            ImportError::Unusable(format!("{} is not an import key: it must have 32 bytes", file.display()))
         })?;
         Ok(Self(key))
     }

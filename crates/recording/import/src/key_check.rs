@@ -4,9 +4,9 @@
 //! wrote them. Stream names are derived from the key too, so the ledger shows whether a key was used.
 
 use std::collections::HashSet;
+use std::io;
 use std::path::Path;
 
-use anyhow::{Context as _, anyhow};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::record::is_import_stream;
@@ -18,9 +18,10 @@ use muniment_log_parser::event::{self, WITHHELD};
 use muniment_proto::v1::RecordFilter;
 
 use crate::cache::{PAGE_SIZE, mark};
+use crate::error::During as _;
 use crate::history::CACHE;
 use crate::key::{ImportKey, Name};
-use crate::{Observer, Progress, Unusable};
+use crate::{ImportError, Observer, Progress, state_dir_of};
 
 /// The file in the state directory that names the key of the last import, so that a key is checked once.
 const ACCEPTED: &str = "import.accepted";
@@ -31,15 +32,15 @@ const NEW_KEY: &str = "If it is lost, or this machine imports other logs, pass -
 /// Reads the import key, or creates it. Unless `is_new`, it first checks that earlier imports had no other.
 ///
 /// # Errors
-/// [`Unusable`] with the remedy, a [`muniment_client::Error`], or if a file cannot be written.
+/// [`ImportError::Unusable`] with the remedy, a failed call, or if a file cannot be written.
 pub async fn open_key(
     client: &Client,
     bureau: BureauNumber,
     key_file: &Path,
     is_new: bool,
     observer: &dyn Observer,
-) -> anyhow::Result<ImportKey> {
-    let dir = client.state_dir().context("the client has no state directory")?;
+) -> Result<ImportKey, ImportError> {
+    let dir = state_dir_of(client)?;
     if !is_new {
         Box::pin(check_key(client, bureau, (dir, key_file), observer)).await?;
     }
@@ -48,7 +49,7 @@ pub async fn open_key(
     let mark = mark(client, bureau, &key);
     if !is_accepted(dir, &mark) {
         let file = dir.join(ACCEPTED);
-        state_dir::replace(&file, &mark).with_context(|| format!("write {}", file.display()))?;
+        state_dir::replace(&file, &mark).during(|| format!("write {}", file.display()))?;
     }
     Ok(key)
 }
@@ -56,20 +57,25 @@ pub async fn open_key(
 /// As [`open_key`] without searching the ledger, for rows that any key recognises. The key is not accepted.
 ///
 /// # Errors
-/// [`Unusable`] if the state directory shows that the key is lost, or if a file cannot be written.
-pub fn open_unchecked_key(dir: &Path, key_file: &Path, observer: &dyn Observer) -> anyhow::Result<ImportKey> {
+/// [`ImportError::Unusable`] if the state directory shows that the key is lost. Also if a file cannot be
+/// written.
+pub fn open_unchecked_key(
+    dir: &Path,
+    key_file: &Path,
+    observer: &dyn Observer,
+) -> Result<ImportKey, ImportError> {
     refuse_lost_key(dir, key_file)?;
     read_or_create(key_file, observer)
 }
 
-fn read_or_create(key_file: &Path, observer: &dyn Observer) -> anyhow::Result<ImportKey> {
+fn read_or_create(key_file: &Path, observer: &dyn Observer) -> Result<ImportKey, ImportError> {
     let shown = key_file.display();
 
     if !key_file.exists() {
-        let mut key = [0; 32];
-        getrandom::fill(&mut key).map_err(|error| anyhow!("cannot generate random numbers: {error}"))?;
+        let key: [u8; 32] = crate::random()?;
         let advice = "choose another path with `muniment context set NAME --import-key FILE`";
-        let failed = |error| anyhow!("cannot create the import key {shown}: {error}; {advice}");
+        let failed =
+            |error| io::Error::other(format!("cannot create the import key {shown}: {error}; {advice}"));
         if write_new(key_file, &key).map_err(failed)? {
             state_dir::hand_over_key(key_file);
             observer
@@ -80,13 +86,13 @@ fn read_or_create(key_file: &Path, observer: &dyn Observer) -> anyhow::Result<Im
     ImportKey::read(key_file)
 }
 
-fn refuse_lost_key(dir: &Path, key_file: &Path) -> anyhow::Result<()> {
+fn refuse_lost_key(dir: &Path, key_file: &Path) -> Result<(), ImportError> {
     let shown = key_file.display();
 
     // Check the cache first, because a concurrent import creates it after the key.
     if dir.join(CACHE).exists() && !key_file.exists() {
         let what = "is missing, but earlier imports used one: restore it";
-        return Err(Unusable(format!("the import key {shown} {what}. {NEW_KEY}")).into());
+        return Err(ImportError::Unusable(format!("the import key {shown} {what}. {NEW_KEY}")));
     }
 
     Ok(())
@@ -95,8 +101,12 @@ fn refuse_lost_key(dir: &Path, key_file: &Path) -> anyhow::Result<()> {
 /// Refuses to create a key if the bureau has issued licences, whose digests would all differ under it.
 ///
 /// # Errors
-/// [`Unusable`] with the remedy, or a [`muniment_client::Error`].
-pub async fn check_licence_key(client: &Client, bureau: BureauNumber, key_file: &Path) -> anyhow::Result<()> {
+/// [`ImportError::Unusable`] with the remedy, or a failed call.
+pub async fn check_licence_key(
+    client: &Client,
+    bureau: BureauNumber,
+    key_file: &Path,
+) -> Result<(), ImportError> {
     if key_file.exists() {
         return Ok(());
     }
@@ -105,13 +115,12 @@ pub async fn check_licence_key(client: &Client, bureau: BureauNumber, key_file: 
     let mut issues = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
     // A concurrent first import may have created the key meanwhile.
     let Some(found) = issues.try_next().await?.filter(|_| !key_file.exists()) else { return Ok(()) };
-    Err(Unusable(format!(
+    Err(ImportError::Unusable(format!(
         "the import key {} is missing, and this bureau has issued licences, such as leaf {}: copy the key that \
          imported them to that path. If they were not imported, or the key is lost, pass --new-key once",
         key_file.display(),
         found.leaf
-    ))
-    .into())
+    )))
 }
 
 /// Refuses a key, or the lack of one, under which rows of earlier imports would be written again. A key that
@@ -121,7 +130,7 @@ async fn check_key(
     bureau: BureauNumber,
     (dir, key_file): (&Path, &Path),
     observer: &dyn Observer,
-) -> anyhow::Result<()> {
+) -> Result<(), ImportError> {
     let shown = key_file.display();
     refuse_lost_key(dir, key_file)?;
     if read(key_file)?.is_some_and(|key| is_accepted(dir, &mark(client, bureau, &key))) {
@@ -129,11 +138,10 @@ async fn check_key(
     }
     let Some(leaf) = written_by_others(client, bureau, key_file, observer).await? else { return Ok(()) };
     let state = if key_file.exists() { "does not match" } else { "is missing, but is needed for" };
-    Err(Unusable(format!(
+    Err(ImportError::Unusable(format!(
         "the import key {shown} {state} this bureau's earlier imports, such as leaf {leaf}, and their \
          rows could be written again: copy their key to that path. {NEW_KEY}"
-    ))
-    .into())
+    )))
 }
 
 pub(crate) fn is_accepted(dir: &Path, mark: &Name) -> bool {
@@ -147,7 +155,7 @@ async fn written_by_others(
     bureau: BureauNumber,
     key_file: &Path,
     observer: &dyn Observer,
-) -> anyhow::Result<Option<LeafIndex>> {
+) -> Result<Option<LeafIndex>, ImportError> {
     let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
     let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
     let mut records = std::pin::pin!(client.list(options));
@@ -178,6 +186,6 @@ fn needs_key(record: &mut Record) -> bool {
     !event::has_id(record) || event::exchange(record).is_some_and(|id| id.starts_with(WITHHELD))
 }
 
-fn read(key_file: &Path) -> anyhow::Result<Option<ImportKey>> {
+fn read(key_file: &Path) -> Result<Option<ImportKey>, ImportError> {
     key_file.exists().then(|| ImportKey::read(key_file)).transpose()
 }

@@ -8,6 +8,7 @@
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
 mod cache;
+mod error;
 mod event;
 mod events;
 mod grants;
@@ -35,12 +36,13 @@ mod undo;
 mod wanted;
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use muniment_client::Client;
 use muniment_log_parser::{Import, Mapping};
 pub use muniment_state_machine::Owners;
-use thiserror::Error;
 
+pub use self::error::ImportError;
 pub use self::event::{Event, Identity, Reading};
 pub use self::grants::{GRANT_KINDS, GrantList, query_grants, read_grants, read_rules};
 pub use self::key::ImportKey;
@@ -162,7 +164,23 @@ impl Report {
     }
 }
 
-/// An option or a file that cannot be used, with the remedy.
-#[derive(Debug, Error)]
-#[error("{0}")]
-pub struct Unusable(String);
+fn state_dir_of(client: &Client) -> Result<&Path, ImportError> {
+    client.state_dir().ok_or_else(|| ImportError::unexpected("the client has no state directory"))
+}
+
+fn random<const N: usize>() -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    getrandom::fill(&mut bytes)
+        .map_err(|error| io::Error::other(format!("cannot generate random numbers: {error}")))?;
+    Ok(bytes)
+}
+
+/// Starts `work` on a thread of its own. `name` stands for it in the error after a panic.
+fn on_thread<T: Send + 'static>(
+    name: &'static str,
+    work: impl FnOnce() -> Result<T, ImportError> + Send + 'static,
+) -> impl Future<Output = Result<T, ImportError>> {
+    let thread = tokio::task::spawn_blocking(work);
+    let panicked = move |error| ImportError::Unexpected(format!("{name} stopped early: {error}"));
+    async move { thread.await.map_err(panicked)? }
+}

@@ -25,12 +25,10 @@ mod writer;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
-use tokio::task::spawn_blocking;
 
 use self::compare::Basis;
 use self::export::Export;
@@ -40,10 +38,11 @@ use self::known::Registry;
 pub use self::preview::{LicenceForecast, LicencePreview};
 use self::reader::Reader;
 use self::writer::{Writer, plan_batches};
+use crate::error::During as _;
 use crate::input_file::InputFile;
 use crate::key::ImportKey;
 use crate::problems::Problems;
-use crate::{Counts, Job, Observer, Progress, Report};
+use crate::{Counts, ImportError, Job, Observer, Progress, Report, on_thread};
 
 const UNREAD_ROWS: &str = "the unread rows may have newer terms or further holders of these licences";
 
@@ -53,7 +52,7 @@ pub(crate) async fn run(
     (job, files): (Job, Vec<InputFile>),
     (key, dir): (ImportKey, &Path),
     observer: Arc<dyn Observer>,
-) -> anyhow::Result<Report> {
+) -> Result<Report, ImportError> {
     let exported = ExportTime::admit(dir, &job)?;
     let issuers = Issuers::read(client).await?;
     let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers));
@@ -61,25 +60,24 @@ pub(crate) async fn run(
     let basis = Basis::new(known, job.mapping.kind(), job.import.clone(), exported.clone());
 
     let making = || format!("create files in {}", dir.display());
-    let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;
+    let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).during(making)?;
     let problems = Arc::new(Mutex::new(problems));
     let strict = job.strict;
     let now = job.import.now;
 
     let reader = Reader {
-        export: Export::new(registry, dir, job.rejects.is_some()).with_context(making)?,
+        export: Export::new(registry, dir, job.rejects.is_some()).during(making)?,
         job,
         observer: Arc::clone(&observer),
         problems: Arc::clone(&problems),
         counts: Counts::default(),
         is_whole: true,
     };
-    let reading = spawn_blocking(move || reader.read(&files));
-    let (export, counts) = reading.await.context("the row reader stopped early")??;
+    let (export, counts) = on_thread("the row reader", move || reader.read(&files)).await?;
     let is_whole = export.is_whole;
 
     let (batches, planned) = mpsc::channel(1);
-    let planning = spawn_blocking(move || plan_batches(export, &basis, &batches));
+    let planning = on_thread("the comparison", move || plan_batches(export, &basis, &batches));
 
     let writer = Writer {
         client,
@@ -90,7 +88,7 @@ pub(crate) async fn run(
     };
     let progress = |rows| observer.progress(Progress::Writing { rows, total: counts.rows });
     let (report, last_accepted) = writer.write(planned, progress).await?;
-    planning.await.context("the comparison stopped early")??;
+    planning.await?;
 
     // Otherwise the rejects file stays unchanged, because it may be the input.
     if is_whole {

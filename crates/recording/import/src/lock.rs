@@ -6,10 +6,10 @@ use std::io;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use anyhow::Context as _;
 use muniment_io::state_dir;
 
 use crate::Observer;
+use crate::error::During as _;
 
 const FILE: &str = "import.lock";
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -25,18 +25,18 @@ impl ImportLock {
     }
 
     /// Waits for other imports, and for the bridges' current batches.
-    pub(crate) async fn for_import(dir: &Path, observer: &dyn Observer) -> anyhow::Result<Self> {
+    pub(crate) async fn for_import(dir: &Path, observer: &dyn Observer) -> io::Result<Self> {
         let locking = || format!("lock {}", dir.join(FILE).display());
-        let file = Self::open(dir).with_context(locking)?;
+        let file = Self::open(dir).during(locking)?;
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
                 observer
                     .note("waiting for another import in this context to finish, or for a bridge's batch")?;
-                let waiting = file.try_clone().with_context(locking)?;
-                tokio::task::spawn_blocking(move || waiting.lock()).await?.with_context(locking)?;
+                let waiting = file.try_clone().during(locking)?;
+                tokio::task::spawn_blocking(move || waiting.lock()).await?.during(locking)?;
             }
-            Err(TryLockError::Error(error)) => return Err(error).with_context(locking),
+            Err(TryLockError::Error(error)) => return Err(error).during(locking),
         }
         // This sets the time for `last_import`. Another user's file may be read-only.
         drop(file.set_len(0));

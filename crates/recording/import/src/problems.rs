@@ -7,7 +7,6 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use muniment_core::Suite;
 use muniment_io::draft::{Draft, Readers};
 use muniment_log_parser::{
@@ -15,10 +14,11 @@ use muniment_log_parser::{
 };
 use tempfile::NamedTempFile;
 
+use crate::error::During as _;
 use crate::reader::{Source, no_rows_message};
 use crate::spool::{Spool, Text};
 use crate::tally::Tally;
-use crate::{Observer, Unusable};
+use crate::{ImportError, Observer};
 
 /// A row's text, as it is saved in a rejects file.
 pub(crate) struct RowText {
@@ -28,9 +28,9 @@ pub(crate) struct RowText {
 
 impl RowText {
     /// Keeps the current row.
-    pub(crate) fn new(rows: &Rows, spool: &mut Spool) -> anyhow::Result<Self> {
+    pub(crate) fn new(rows: &Rows, spool: &mut Spool) -> io::Result<Self> {
         let row = rows.for_rejects();
-        let text = spool.put(&row).with_context(|| format!("buffer a row in {}", spool.dir().display()))?;
+        let text = spool.put(&row).during(|| format!("buffer a row in {}", spool.dir().display()))?;
         Ok(Self { writing: rows.writing().of_row(&row), text })
     }
 }
@@ -81,8 +81,8 @@ impl Problems {
         })
     }
 
-    pub(crate) fn report(&self, what: impl Display) -> anyhow::Result<()> {
-        Ok(self.observer.note(&what.to_string())?)
+    pub(crate) fn report(&self, what: impl Display) -> io::Result<()> {
+        self.observer.note(&what.to_string())
     }
 
     /// Saves a row to the rejects file, if there is one, after its position line, if it has one. The row
@@ -92,7 +92,7 @@ impl Problems {
         source: &Source,
         position_line: &[u8],
         row: Option<&RowText>,
-    ) -> anyhow::Result<()> {
+    ) -> io::Result<()> {
         let (Some(rejects), Some(row)) = (&self.rejects, row) else { return Ok(()) };
         let place = Suite::Blake3.hash(&[position_line]).0;
         if !position_line.is_empty()
@@ -115,35 +115,35 @@ impl Problems {
         let draft = &mut self.drafts[position].2;
         let written = draft.write_all(&[position_line, end].concat());
         let written = written.and_then(|()| row.text.write_to(draft)).and_then(|()| draft.write_all(b"\n"));
-        written.with_context(|| format!("write {}", rejects.display()))
+        written.during(|| format!("write {}", rejects.display()))
     }
 
     /// Reports a row that gives no record. That ends a strict import.
-    pub(crate) fn bad_row(&mut self, error: &RowError, strict: bool) -> anyhow::Result<()> {
+    pub(crate) fn bad_row(&mut self, error: &RowError, strict: bool) -> Result<(), ImportError> {
         if strict {
-            return Err(Unusable(error.to_string()).into());
+            return Err(ImportError::Unusable(error.to_string()));
         }
         self.unreadable += 1;
-        self.report(error)
+        Ok(self.report(error)?)
     }
 
-    pub(crate) fn bad_file(&mut self, what: impl Display) -> anyhow::Result<()> {
+    pub(crate) fn bad_file(&mut self, what: impl Display) -> io::Result<()> {
         self.files += 1;
         self.report(what)
     }
 
     /// Reports the error that ended a file, or returns it if it ends the import.
-    pub(crate) fn failed_file(&mut self, error: anyhow::Error, strict: bool) -> anyhow::Result<()> {
-        // An error in the mapping or the arguments affects every file.
-        let ends_all = matches!(error.downcast_ref(), Some(FileError::Citation { .. }));
-        if strict || ends_all || !error.is::<FileError>() {
-            return Err(error);
+    pub(crate) fn failed_file(&mut self, error: ImportError, strict: bool) -> Result<(), ImportError> {
+        match error {
+            // An error in the mapping or the arguments affects every file.
+            ImportError::File(FileError::Citation { .. }) => Err(error),
+            ImportError::File(error) if !strict => Ok(self.bad_file(error)?),
+            error => Err(error),
         }
-        self.bad_file(&error)
     }
 
     /// Reports on a file that was read to its end. If it is a rejects file, all its rows were retried.
-    pub(crate) fn finished_file(&mut self, path: &Path, rows: &Rows) -> anyhow::Result<()> {
+    pub(crate) fn finished_file(&mut self, path: &Path, rows: &Rows) -> io::Result<()> {
         if rows.is_rejects_file() {
             self.retried.extend(identity(path));
         }
@@ -155,7 +155,7 @@ impl Problems {
 
     /// Moves the rejects files into place, one for each header. An existing file with other rows is not
     /// replaced. Nor is one that was retried, unless `is_written` confirms that its rows reached the ledger.
-    pub(crate) fn finish(&mut self, is_written: bool) -> anyhow::Result<()> {
+    pub(crate) fn finish(&mut self, is_written: bool) -> io::Result<()> {
         if !is_written {
             self.retried.clear();
         }
@@ -170,7 +170,7 @@ impl Problems {
             if let Draft::Temporary(draft, place) = &mut file {
                 let wanted = place.clone();
                 for number in 2_u64.. {
-                    if self.can_replace(draft, place).with_context(writing)? {
+                    if self.can_replace(draft, place).during(writing)? {
                         break;
                     }
                     *place = numbered(&wanted, number);
@@ -182,7 +182,7 @@ impl Problems {
                     ))?;
                 }
             }
-            file.finish().with_context(writing)?;
+            file.finish().during(writing)?;
         }
         Ok(())
     }
@@ -203,16 +203,19 @@ impl Problems {
 ///
 /// # Errors
 /// If it is a directory, or its directory does not exist.
-pub fn check_rejects(rejects: &Path) -> Result<(), Unusable> {
+pub fn check_rejects(rejects: &Path) -> Result<(), ImportError> {
     if rejects.is_dir() {
-        return Err(Unusable(format!("--rejects {}: it is a directory; choose a file", rejects.display())));
+        return Err(ImportError::Unusable(format!(
+            "--rejects {}: it is a directory; choose a file",
+            rejects.display()
+        )));
     }
     let dir = rejects.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if dir.is_dir() {
         return Ok(());
     }
     let (rejects, dir) = (rejects.display(), dir.display());
-    Err(Unusable(format!(
+    Err(ImportError::Unusable(format!(
         "--rejects {rejects}: the directory {dir} does not exist; create it, or choose another file"
     )))
 }
@@ -235,12 +238,12 @@ fn preamble(writing: Writing, is_container_log: bool, header: &[u8]) -> Vec<u8> 
     [mark.as_bytes(), first.as_bytes(), of_container.as_bytes(), b"\n", header, end].concat()
 }
 
-fn begin(path: &Path, preamble: &[u8]) -> anyhow::Result<Draft> {
+fn begin(path: &Path, preamble: &[u8]) -> io::Result<Draft> {
     let begun = Draft::create(path, Readers::Owner).and_then(|mut file| {
         file.write_all(preamble)?;
         Ok(file)
     });
-    begun.with_context(|| format!("write {}", path.display()))
+    begun.during(|| format!("write {}", path.display()))
 }
 
 /// `rejects.csv`, `rejects-2.csv` and so on.

@@ -1,5 +1,6 @@
 //! Reads the files in order, and forwards the rows that the ledger does not have.
 
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::Sender;
@@ -20,7 +21,7 @@ use crate::problems::{Problems, RowText, can_save};
 use crate::quotas::Quotas;
 use crate::recognise::{Found, Recogniser};
 use crate::spool::Spool;
-use crate::{EqualRows, Job, Observer, Progress, Unusable};
+use crate::{EqualRows, ImportError, Job, Observer, Progress};
 
 /// Reads rows on a thread of its own.
 pub(crate) struct Reader {
@@ -142,7 +143,7 @@ struct Stopped;
 
 impl Reader {
     /// Reads all files, or until the writer stops.
-    pub(crate) fn read(mut self, files: &[InputFile]) -> anyhow::Result<(Counts, Recogniser)> {
+    pub(crate) fn read(mut self, files: &[InputFile]) -> Result<(Counts, Recogniser), ImportError> {
         let read = self.files(files);
         // The rows before an error are valid. If the writer has stopped, it reports why.
         drop(self.flush());
@@ -150,7 +151,7 @@ impl Reader {
         Ok((self.counts, self.recogniser))
     }
 
-    fn files(&mut self, files: &[InputFile]) -> anyhow::Result<()> {
+    fn files(&mut self, files: &[InputFile]) -> Result<(), ImportError> {
         for file in files {
             self.report_progress(0);
             match self.file(file) {
@@ -163,7 +164,7 @@ impl Reader {
         Ok(())
     }
 
-    fn file(&mut self, file: &InputFile) -> anyhow::Result<Result<(), Stopped>> {
+    fn file(&mut self, file: &InputFile) -> Result<Result<(), Stopped>, ImportError> {
         let mut rows = file.open(&self.job, &self.problems)?;
         let read = self.rows(&mut rows, &file.path);
         self.counts.add_file(&rows);
@@ -173,7 +174,7 @@ impl Reader {
         read
     }
 
-    fn rows(&mut self, rows: &mut Rows, path: &Path) -> anyhow::Result<Result<(), Stopped>> {
+    fn rows(&mut self, rows: &mut Rows, path: &Path) -> Result<Result<(), Stopped>, ImportError> {
         let (source, is_rejects_file) = (Source::new(path, rows), rows.is_rejects_file());
         // A pipe's next row may not arrive for hours.
         let is_live = !std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file());
@@ -240,11 +241,11 @@ impl Reader {
     }
 
     /// The text of the current row, if rejected rows are saved.
-    fn text(&mut self, rows: &Rows) -> anyhow::Result<Option<RowText>> {
+    fn text(&mut self, rows: &Rows) -> io::Result<Option<RowText>> {
         self.job.rejects.is_some().then(|| RowText::new(rows, &mut self.spool)).transpose()
     }
 
-    fn finish_file(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
+    fn finish_file(&mut self, source: &Arc<Source>) -> Result<Result<(), Stopped>, ImportError> {
         self.recogniser.end()?;
         self.report_held(source)?;
         if let Err(stopped) = self.send(source)? {
@@ -256,17 +257,17 @@ impl Reader {
 
     /// Reports the current row, which is bad, and saves it with its position in its log. If the user has
     /// already corrected and imported it, it counts as known.
-    fn bad_row(&mut self, error: RowError, rows: &Rows, source: &Source) -> anyhow::Result<()> {
+    fn bad_row(&mut self, error: RowError, rows: &Rows, source: &Source) -> Result<(), ImportError> {
         let text = if can_save(&error.fault) { self.text(rows)? } else { None };
         if self.job.strict || rows.is_rejects_file() {
             if let RowFault::LongRow { .. } = error.fault {
                 // Stop the import, so that the rejects file is not replaced. No other file has the rows that
                 // this overlong row spans.
-                return Err(Unusable(error.to_string()).into());
+                return Err(ImportError::Unusable(error.to_string()));
             }
             self.unreadable(&error)?;
             let mut problems = self.problems.lock();
-            return problems.save_reject(source, rows.position_line(), text.as_ref());
+            return Ok(problems.save_reject(source, rows.position_line(), text.as_ref())?);
         }
 
         // No lookup can find the record that the user made of it.
@@ -278,7 +279,7 @@ impl Reader {
         Ok(())
     }
 
-    fn report_held(&mut self, source: &Source) -> anyhow::Result<()> {
+    fn report_held(&mut self, source: &Source) -> Result<(), ImportError> {
         for Held { error, digest, text } in std::mem::take(&mut self.held) {
             if self.recogniser.was_corrected(&digest)? {
                 self.counts.known += 1;
@@ -291,12 +292,12 @@ impl Reader {
         Ok(())
     }
 
-    fn unreadable(&self, error: &RowError) -> anyhow::Result<()> {
+    fn unreadable(&self, error: &RowError) -> Result<(), ImportError> {
         self.problems.lock().bad_row(error, self.job.strict)
     }
 
     /// Reports a row that the ledger may or may not have.
-    fn ambiguous(&self, found: &Found, source: &Source) -> anyhow::Result<()> {
+    fn ambiguous(&self, found: &Found, source: &Source) -> io::Result<()> {
         let mut problems = self.problems.lock();
         problems.ambiguous += 1;
         problems.report(format_args!("{}: {}: {AMBIGUOUS_ROW}", source.file.display(), found.at))?;
@@ -304,14 +305,14 @@ impl Reader {
     }
 
     /// Reports a row that must not be written.
-    fn unwritable(&self, error: &RowError, found: &Found, source: &Source) -> anyhow::Result<()> {
+    fn unwritable(&self, error: &RowError, found: &Found, source: &Source) -> Result<(), ImportError> {
         self.unreadable(error)?;
         let mut problems = self.problems.lock();
-        problems.save_reject(source, &self.recogniser.position_line(found.origin), found.text.as_ref())
+        Ok(problems.save_reject(source, &self.recogniser.position_line(found.origin), found.text.as_ref())?)
     }
 
     /// Sends the records that the ledger does not have.
-    fn send(&mut self, source: &Arc<Source>) -> anyhow::Result<Result<(), Stopped>> {
+    fn send(&mut self, source: &Arc<Source>) -> Result<Result<(), Stopped>, ImportError> {
         while let Some(mut found) = self.recogniser.next_decided()? {
             match (found.presence, self.job.equal_rows) {
                 _ if found.has_other_persons => {

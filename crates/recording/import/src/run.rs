@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
 
-use anyhow::{Context as _, anyhow};
 use futures::channel::mpsc;
 use futures::{StreamExt as _, stream};
 use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitted};
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
 
+use crate::error::During as _;
 use crate::history::History;
 use crate::input_file::InputFile;
 use crate::key_check::{open_key, open_unchecked_key};
@@ -18,7 +18,10 @@ use crate::reader::{Counts, Reader, Sent};
 use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
 use crate::wanted::Wanted;
-use crate::{ImportLock, Job, Observer, Owners, Progress, Quotas, Report, licences, taken_over};
+use crate::{
+    ImportError, ImportLock, Job, Observer, Owners, Progress, Quotas, Report, licences, on_thread,
+    state_dir_of, taken_over,
+};
 
 const READ_AHEAD_BATCHES: usize = 4;
 
@@ -39,15 +42,14 @@ struct Written {
 /// [`crate::open_key`] first.
 ///
 /// # Errors
-/// What ended the import early: [`crate::Unusable`], a [`muniment_log_parser::FileError`], a
-/// [`muniment_client::Error`], or a failure of the state directory. Running the same import again is safe.
+/// What ended the import early. Running the same import again is safe.
 pub async fn run(
     client: &Client,
     job: Job,
     owners: &Owners,
     observer: Arc<dyn Observer>,
-) -> anyhow::Result<Report> {
-    let dir = client.state_dir().context("the client has no state directory")?;
+) -> Result<Report, ImportError> {
+    let dir = state_dir_of(client)?;
     let files: Vec<InputFile> = job.files.iter().map(|file| InputFile::new(file)).collect();
     let wanted = Wanted::of_files(&job, &files);
     let key = if wanted.as_ref().is_none_or(Wanted::needs_earlier_key) {
@@ -66,13 +68,13 @@ pub async fn run(
     let taken_over = taken_over::read(client, &job, owners, &key).await?;
 
     let making = || format!("create files in {}", dir.display());
-    let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).with_context(making)?;
+    let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).during(making)?;
     let (problems, strict) = (Arc::new(Mutex::new(problems)), job.strict);
     let (records, prepared) = mpsc::channel(READ_AHEAD_BATCHES);
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
         client: client.clone(),
-        recogniser: Recogniser::new(history, taken_over, key, &job, dir).with_context(making)?,
+        recogniser: Recogniser::new(history, taken_over, key, &job, dir).during(making)?,
         job,
         held: Vec::new(),
         observer: Arc::clone(&observer),
@@ -86,10 +88,11 @@ pub async fn run(
         quotas: Quotas::default(),
         counts: Counts::default(),
     };
-    let reading = tokio::task::spawn_blocking(move || reader.read(&files));
+    let reading = on_thread("the row reader", move || reader.read(&files));
     let written = write(client, prepared, sent_rows, strict, &problems).await;
-    let (counts, mut recogniser) = reading.await.context("the row reader stopped early")??;
-    let problems = Arc::into_inner(problems).context("the row reader is still running")?;
+    let (counts, mut recogniser) = reading.await?;
+    let problems = Arc::into_inner(problems)
+        .ok_or_else(|| ImportError::unexpected("the row reader is still running"))?;
     let mut problems = problems.into_inner();
     // If the import ended early, leave the rejects file unchanged, because it may be the input.
     let mut written = written?;
@@ -130,25 +133,26 @@ async fn write(
     sent: Receiver<Sent>,
     strict: bool,
     problems: &Mutex<Problems>,
-) -> anyhow::Result<Written> {
+) -> Result<Written, ImportError> {
     // Another import may write the same rows. All outcomes are read back together at the end.
     let options = StreamOptions { wait_for: Level::Committed, skip_refused: !strict, leave_unplaced: true };
     let mut responses = std::pin::pin!(client.submit_stream(prepared.flat_map(stream::iter), options));
     let mut written = Written::default();
     while let Some(response) = responses.next().await {
-        let Answered { result, .. } = response.context(STOPPED)?;
-        let Sent { source, at, text, position_line } =
-            sent.try_recv().context("received a result without a matching row")?;
+        let Answered { result, .. } = response.map_err(ImportError::stopped)?;
+        let Sent { source, at, text, position_line } = sent
+            .try_recv()
+            .map_err(|_| ImportError::unexpected("received a result without a matching row"))?;
         let why = match result {
             Ok(submitted) => {
                 written.count(&submitted);
                 continue;
             }
             // The outcome of this row is unknown, and no later row was written.
-            Err(error) if error.class() == Class::Unavailable => return Err(error).context(STOPPED),
+            Err(error) if error.class() == Class::Unavailable => return Err(ImportError::stopped(error)),
             // Every further row would fail the same way.
-            Err(error) if error.class() == Class::NotPermitted => {
-                return Err(error).context("the import stopped early");
+            Err(source) if source.class() == Class::NotPermitted => {
+                return Err(ImportError::Stopped { consequence: "the import stopped early", source });
             }
             Err(error) => format!("{error}; {}", error.advice()),
         };
@@ -160,13 +164,10 @@ async fn write(
     Ok(written)
 }
 
-/// The context of an error that stops an import.
-pub(crate) const STOPPED: &str = "the import stopped early, without saving rejected rows";
-
 /// Checks that the ledger lists every written row that it acknowledged.
-async fn read_back(recogniser: &mut Recogniser, problems: &Problems) -> anyhow::Result<ReadBack> {
+async fn read_back(recogniser: &mut Recogniser, problems: &Problems) -> Result<ReadBack, ImportError> {
     Box::pin(recogniser.history.read_back()).await?;
-    let mut found = recogniser.end_import().context("verify the imported rows")?;
+    let mut found = recogniser.end_import().during(|| "verify the imported rows")?;
     // Refused rows are absent too, but were already reported.
     found.missing = found.missing.saturating_sub(problems.refused);
     Ok(found)
@@ -189,11 +190,11 @@ impl Written {
     }
 
     /// Corrects the totals for rows that the ledger does not list.
-    fn subtract_missing(&mut self, lost: u64, problems: &mut Problems) -> anyhow::Result<()> {
+    fn subtract_missing(&mut self, lost: u64, problems: &mut Problems) -> Result<(), ImportError> {
         if lost > self.unplaced {
-            return Err(anyhow!(
+            return Err(ImportError::Unexpected(format!(
                 "the ledger acknowledged {lost} rows that it does not list: notify the operators"
-            ));
+            )));
         }
         if lost > 0 {
             self.duplicates -= lost;

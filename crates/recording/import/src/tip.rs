@@ -1,10 +1,11 @@
 //! The ledger's last leaf, which fixes the state that an import compares its rows with.
 
-use anyhow::{Context as _, ensure};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, Error, ListOptions};
 use muniment_core::{LeafIndex, Stub, TreeSize};
 use muniment_proto::header::Freshness;
+
+use crate::ImportError;
 
 /// The last leaf of a ledger, or of the part of it that was read.
 #[derive(Clone, Copy)]
@@ -16,12 +17,18 @@ pub(crate) struct Tip {
 impl Tip {
     /// Reads the last committed leaf, or `None` if the ledger is empty. It fails if the ledger contradicts
     /// the client's pinned checkpoint.
-    pub(crate) async fn read(client: &Client) -> anyhow::Result<Option<Self>> {
+    pub(crate) async fn read(client: &Client) -> Result<Option<Self>, ImportError> {
         let header = client.parties(Freshness::Linearizable).await?.header;
-        let size = header.context("the member did not report its tree size")?.tree_size;
+        let size = header
+            .ok_or_else(|| ImportError::unexpected("the member did not report its tree size"))?
+            .tree_size;
 
         let tip = Self::at(client, LeafIndex(size.saturating_sub(1))).await?;
-        ensure!(size == 0 || tip.is_some(), "the ledger does not list its last leaf: notify the operators");
+        if size > 0 && tip.is_none() {
+            return Err(ImportError::unexpected(
+                "the ledger does not list its last leaf: notify the operators",
+            ));
+        }
 
         Ok(tip)
     }

@@ -573,3 +573,14 @@ pub enum FileError {
         name: String,
     },
 }
+
+impl FileError {
+    /// Whether the file or the mapping was a wrong choice, as opposed to damaged or unreadable.
+    #[must_use]
+    pub const fn is_unusable(&self) -> bool {
+        matches!(
+            self,
+            Self::Open { .. } | Self::Header { .. } | Self::Encoding { .. } | Self::Citation { .. }
+        )
+    }
+}

@@ -14,9 +14,9 @@ mod taken_back;
 mod terms;
 mod unrecorded;
 
+use std::io;
 use std::ops::RangeBounds;
 
-use anyhow::Context as _;
 use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
@@ -34,6 +34,7 @@ use super::nameless::NamelessRows;
 use super::plan::{Outcome, Plan};
 use super::recorded::{Recorded, Term};
 use super::row::LicenceRow;
+use crate::error::During as _;
 use crate::key::Name;
 
 /// Whether so many records fit into one batch, with room for the framing.
@@ -57,7 +58,7 @@ impl Basis {
         Self { began: (import.now)(), known, kind, import, exported }
     }
 
-    pub(super) fn plan(&self, group: Group) -> anyhow::Result<Plan> {
+    pub(super) fn plan(&self, group: Group) -> io::Result<Plan> {
         if !group.is_whole {
             return self.plan_precautions(group, None);
         }
@@ -94,7 +95,7 @@ impl Basis {
 
     /// Plans only a [`precaution`] for each end that the readable rows alone would record, or that a bad row states.
     /// Without a conflict, the rows get no outcome.
-    fn plan_precautions(&self, group: Group, conflict: Option<&Conflict>) -> anyhow::Result<Plan> {
+    fn plan_precautions(&self, group: Group, conflict: Option<&Conflict>) -> io::Result<Plan> {
         let Group { name, rows, has_too_many, .. } = group;
         let newest_start =
             rows.iter().filter_map(LicenceRow::start).filter(|start| *start <= self.began).max();
@@ -138,7 +139,7 @@ impl Basis {
         name: Name,
         rows: &[LicenceRow],
         nameless: &'a NamelessRows,
-    ) -> anyhow::Result<Comparison<'a>> {
+    ) -> io::Result<Comparison<'a>> {
         let registry = &*self.known.registry;
         let sample = rows.iter().filter(|row| !row.is_bad).find_map(|row| row.issue.as_ref());
 
@@ -149,7 +150,7 @@ impl Basis {
             exported: self.exported.as_ref(),
             now: self.began,
             system: sample.map(|record| registry.system(record)),
-            licence: self.known.licence(name).with_context(|| registry.using())?,
+            licence: self.known.licence(name).during(|| registry.using())?,
             records: Vec::new(),
             conflict: None,
             changes_hands: false,

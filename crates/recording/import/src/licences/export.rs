@@ -10,7 +10,6 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use muniment_core::tag::Person;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
@@ -21,7 +20,8 @@ use super::fact::{halves, joined};
 use super::known::Registry;
 use super::nameless::NamelessRows;
 use super::row::{LicenceRow, Origin, outline_of};
-use crate::Unusable;
+use crate::ImportError;
+use crate::error::During as _;
 use crate::key::Name;
 use crate::problems::RowText;
 use crate::reader::Source;
@@ -105,7 +105,7 @@ impl Export {
     }
 
     /// Adds the current row of `rows`.
-    pub(super) fn add(&mut self, row: Row, rows: &Rows, source: &Arc<Source>) -> anyhow::Result<()> {
+    pub(super) fn add(&mut self, row: Row, rows: &Rows, source: &Arc<Source>) -> Result<(), ImportError> {
         let Row { mut record, end, holders, unwritable, at, .. } = row;
         let name = self.registry.name(&record);
         let mut stored = Stored {
@@ -127,9 +127,9 @@ impl Export {
 
         let text = self.keeps_texts.then(|| rows.for_rejects());
         let writing = text.as_deref().map(|text| rows.writing().of_row(text));
-        stored.source = self.source_index(source, writing).try_into()?;
+        stored.source = self.source_index(source, writing)?;
 
-        self.append(name, stored, text.as_deref().unwrap_or_default()).with_context(|| self.registry.using())
+        Ok(self.append(name, stored, text.as_deref().unwrap_or_default()).during(|| self.registry.using())?)
     }
 
     /// Notes that the current row of `rows` is bad. Fails if that puts the meaning of the other rows in doubt.
@@ -138,9 +138,9 @@ impl Export {
         error: Option<&RowError>,
         rows: &Rows,
         source: &Arc<Source>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<(), ImportError> {
         if let Some(error) = error.filter(|error| error.fault == RowFault::AmbiguousStatus) {
-            return Err(Unusable(error.to_string()).into());
+            return Err(ImportError::Unusable(error.to_string()));
         }
 
         let issue = outline_of(rows, error);
@@ -156,7 +156,7 @@ impl Export {
         };
         let name =
             outline.iter().chain(&end).map(|record| self.registry.name(record)).next().unwrap_or_default();
-        let source = self.source_index(source, None).try_into()?;
+        let source = self.source_index(source, None)?;
 
         let stored = Stored {
             issue: outline,
@@ -166,25 +166,26 @@ impl Export {
             line: error.map_or(0, |error| error.at.line),
             ..Stored::default()
         };
-        self.append(name, stored, b"").with_context(|| self.registry.using())
+        Ok(self.append(name, stored, b"").during(|| self.registry.using())?)
     }
 
-    fn source_index(&mut self, source: &Arc<Source>, writing: Option<Writing>) -> usize {
+    fn source_index(&mut self, source: &Arc<Source>, writing: Option<Writing>) -> io::Result<u32> {
         let found = self.sources.iter().rposition(|(file, its)| Arc::ptr_eq(file, source) && *its == writing);
-        found.unwrap_or_else(|| {
+        let index = found.unwrap_or_else(|| {
             self.sources.push((Arc::clone(source), writing));
             self.sources.len() - 1
-        })
+        });
+        index.try_into().map_err(io::Error::other)
     }
 
-    fn append(&mut self, name: Name, mut stored: Stored, text: &[u8]) -> anyhow::Result<()> {
+    fn append(&mut self, name: Name, mut stored: Stored, text: &[u8]) -> io::Result<()> {
         let [count, last @ ..] = self.last_rows.get(&name)?;
         let [high, low] = halves(self.bytes);
         self.last_rows.set(&name, [count.saturating_add(1), high, low])?;
 
         stored.name = name.to_vec();
         stored.previous = (count > 0).then(|| joined(last));
-        stored.text_bytes = text.len().try_into()?;
+        stored.text_bytes = text.len().try_into().map_err(io::Error::other)?;
 
         let encoded = stored.encode_to_vec();
         for part in [&encoded.len().to_be_bytes()[..], &encoded, text] {
@@ -197,14 +198,14 @@ impl Export {
     /// Calls `visit` with each licence, in the order of their first rows.
     pub(super) fn each(
         mut self,
-        mut visit: impl FnMut(Group) -> anyhow::Result<ControlFlow<()>>,
-    ) -> anyhow::Result<()> {
-        self.file.rewind().with_context(|| self.registry.using())?;
+        mut visit: impl FnMut(Group) -> io::Result<ControlFlow<()>>,
+    ) -> io::Result<()> {
+        self.file.rewind().during(|| self.registry.using())?;
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, Arc::clone(self.file.get_ref()));
 
         let mut offset = 0;
         while offset < self.bytes {
-            let group = self.next_group(&mut reader, &mut offset).with_context(|| self.registry.using())?;
+            let group = self.next_group(&mut reader, &mut offset).during(|| self.registry.using())?;
             if let Some(group) = group
                 && visit(group)?.is_break()
             {
@@ -215,17 +216,13 @@ impl Export {
     }
 
     /// Reads the row at `offset`, and moves past it. Returns `None` if an earlier group had that row.
-    fn next_group(
-        &self,
-        reader: &mut BufReader<Arc<File>>,
-        offset: &mut u64,
-    ) -> anyhow::Result<Option<Group>> {
+    fn next_group(&self, reader: &mut BufReader<Arc<File>>, offset: &mut u64) -> io::Result<Option<Group>> {
         let (first, first_text_at) = read(*offset, |buffer, _| reader.read_exact(buffer))?;
         reader.seek_relative(first.text_bytes.into())?;
         *offset = first_text_at + u64::from(first.text_bytes);
 
         let nameless = Arc::clone(&self.nameless);
-        let name = Name::try_from(&first.name[..])?;
+        let name = Name::try_from(&first.name[..]).map_err(io::Error::other)?;
         let [count, last @ ..] = self.last_rows.get(&name)?;
         if count > LICENCE_ROWS_MAX {
             return Ok(Some(Group {
@@ -240,7 +237,7 @@ impl Export {
             return Ok(None);
         }
 
-        let mut rows = Vec::with_capacity(count.try_into()?);
+        let mut rows = Vec::with_capacity(count as usize);
         let mut next = joined(last);
         for _ in 1..count {
             let (stored, text_at) = read(next, |buffer, at| self.file.get_ref().read_exact_at(buffer, at))?;
@@ -253,17 +250,18 @@ impl Export {
         Ok(Some(Group { name, rows, has_too_many: false, nameless, is_whole: self.is_whole }))
     }
 
-    fn row(&self, stored: Stored, text_at: u64) -> anyhow::Result<LicenceRow> {
-        let (source, writing) = &self.sources[usize::try_from(stored.source)?];
+    fn row(&self, stored: Stored, text_at: u64) -> io::Result<LicenceRow> {
+        let (source, writing) = &self.sources[stored.source as usize];
         let range = text_at..text_at + u64::from(stored.text_bytes);
         let text = writing
             .map(|writing| RowText { writing, text: Text::Long(Arc::clone(self.file.get_ref()), range) });
+        let holders = stored.holders.iter().map(|holder| Person::parse(holder).map_err(io::Error::other));
         let at = Position { line: stored.line, events_before: stored.events_before };
 
         Ok(LicenceRow {
             issue: stored.issue,
             end: stored.end,
-            holders: stored.holders.iter().map(|holder| Person::parse(holder)).collect::<Result<_, _>>()?,
+            holders: holders.collect::<io::Result<_>>()?,
             is_bad: stored.is_bad,
             has_personal_number: stored.has_personal_number,
             is_retried: stored.is_retried,
@@ -273,10 +271,7 @@ impl Export {
 }
 
 /// Reads the row at an offset. Also returns the offset of its text.
-fn read(
-    offset: u64,
-    mut fill: impl FnMut(&mut [u8], u64) -> io::Result<()>,
-) -> anyhow::Result<(Stored, u64)> {
+fn read(offset: u64, mut fill: impl FnMut(&mut [u8], u64) -> io::Result<()>) -> io::Result<(Stored, u64)> {
     let mut length = [0; LENGTH_BYTES];
     fill(&mut length, offset)?;
 

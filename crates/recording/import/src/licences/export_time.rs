@@ -1,14 +1,14 @@
 //! Keeps a registry's exports in order. An older export could suspend licences that have since been reinstated,
 //! and the ledger has no trace of a row that needed no record.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use muniment_core::{Suite, UnixMillis};
 use muniment_io::{read_small_text, state_dir, utc};
 
-use crate::{Job, Unusable};
+use crate::error::During as _;
+use crate::{ImportError, Job};
 
 /// The extension of the file that has [`ExportTime::ordered_since`].
 const SINCE: &str = "since";
@@ -30,11 +30,11 @@ pub(super) struct ExportTime {
 
 impl ExportTime {
     /// Checks a job's export time against the newest of its mapping.
-    pub(super) fn check(dir: &Path, job: &Job) -> anyhow::Result<Option<Self>> {
+    pub(super) fn check(dir: &Path, job: &Job) -> Result<Option<Self>, ImportError> {
         let file = newest_file(dir, job);
         let ordered_since = match read(&file)? {
             None => (job.import.now)(),
-            Some(newest) if job.exported < Some(newest) => return Err(older_than(newest, job).into()),
+            Some(newest) if job.exported < Some(newest) => return Err(older_than(newest, job)),
             // Release 0.4.0 kept the order without this file.
             Some(_) => read(&file.with_extension(SINCE))?.unwrap_or(UnixMillis(0)),
         };
@@ -56,7 +56,7 @@ impl ExportTime {
     }
 
     /// Checks a job's export time, and keeps it in `dir`.
-    pub(super) fn admit(dir: &Path, job: &Job) -> anyhow::Result<Option<Self>> {
+    pub(super) fn admit(dir: &Path, job: &Job) -> Result<Option<Self>, ImportError> {
         let Some(exported) = Self::check(dir, job)? else { return Ok(None) };
 
         // After a crash in between, the first file alone is ignored.
@@ -69,7 +69,7 @@ impl ExportTime {
     }
 
     /// Keeps the time at which the import ended.
-    pub(super) fn finish(&self, ended: UnixMillis) -> anyhow::Result<()> {
+    pub(super) fn finish(&self, ended: UnixMillis) -> io::Result<()> {
         write(&self.file.with_extension(PAUSES), &[self.pauses.as_flattened(), &[ended]].concat())
     }
 
@@ -86,8 +86,8 @@ fn newest_file(dir: &Path, job: &Job) -> PathBuf {
     dir.join(format!("exported-{}", &hash[..16]))
 }
 
-fn older_than(newest: UnixMillis, job: &Job) -> Unusable {
-    Unusable(format!(
+fn older_than(newest: UnixMillis, job: &Job) -> ImportError {
+    ImportError::Unusable(format!(
         "an export of {} was imported with the mapping `{}`: import that or a newer one, and give its time with \
          --exported. A separate registry needs a mapping with another `name`",
         utc(newest),
@@ -95,29 +95,31 @@ fn older_than(newest: UnixMillis, job: &Job) -> Unusable {
     ))
 }
 
-fn read(file: &Path) -> anyhow::Result<Option<UnixMillis>> {
+fn read(file: &Path) -> Result<Option<UnixMillis>, ImportError> {
     match read_all(file)?.as_deref() {
         None => Ok(None),
         Some([time]) => Ok(Some(*time)),
-        Some(_) => Err(damaged(file).into()),
+        Some(_) => Err(ImportError::Unusable(damaged(file))),
     }
 }
 
-fn read_all(file: &Path) -> anyhow::Result<Option<Vec<UnixMillis>>> {
+fn read_all(file: &Path) -> Result<Option<Vec<UnixMillis>>, ImportError> {
+    let unusable =
+        |error: &dyn std::error::Error| ImportError::Unusable(format!("{}: {error}", damaged(file)));
     let text = match read_small_text(file) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        text => text.with_context(|| damaged(file))?,
+        text => text.map_err(|error| unusable(&error))?,
     };
 
     let times: Result<Vec<_>, _> = text.split_whitespace().map(|time| time.parse().map(UnixMillis)).collect();
-    times.map(Some).with_context(|| damaged(file))
+    times.map(Some).map_err(|error| unusable(&error))
 }
 
-fn damaged(file: &Path) -> Unusable {
-    Unusable(format!("{} does not have the time of an export: delete it", file.display()))
+fn damaged(file: &Path) -> String {
+    format!("{} does not have the time of an export: delete it", file.display())
 }
 
-fn write(file: &Path, times: &[UnixMillis]) -> anyhow::Result<()> {
+fn write(file: &Path, times: &[UnixMillis]) -> io::Result<()> {
     let lines: Vec<_> = times.iter().map(|UnixMillis(time)| format!("{time}\n")).collect();
-    state_dir::replace(file, lines.concat().as_bytes()).with_context(|| format!("write {}", file.display()))
+    state_dir::replace(file, lines.concat().as_bytes()).during(|| format!("write {}", file.display()))
 }

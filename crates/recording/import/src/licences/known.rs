@@ -21,6 +21,7 @@ use super::fact::{
 };
 use super::issuers::Issuers;
 use super::recorded::Recorded;
+use crate::ImportError;
 use crate::cache::{Cache, mark};
 use crate::key::{ImportKey, Name};
 use crate::tally::Tally;
@@ -108,7 +109,7 @@ impl Registry {
         self: &Arc<Self>,
         client: &Client,
         progress: impl Fn(u64),
-    ) -> anyhow::Result<Known> {
+    ) -> Result<Known, ImportError> {
         let add = |found: LedgerRecord, table: &mut Tally<WORDS>| {
             let Some(record) = &found.record else { return Ok(()) };
             let Some(fact) = self.fact(record, found.stub.rules, found.stub.accepted_at) else {

@@ -4,7 +4,6 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use muniment_client::Client;
 use muniment_log_parser::{IntakeError, Row, Rows};
 
@@ -16,8 +15,9 @@ use super::issuers::Issuers;
 use super::known::{Known, Registry};
 use super::plan::{Outcome, unrecorded_summary};
 use super::row::fault_of;
+use crate::error::During as _;
 use crate::reader::Source;
-use crate::{ImportKey, ImportLock, Job, Observer, Progress};
+use crate::{ImportError, ImportKey, ImportLock, Job, Observer, Progress, state_dir_of};
 
 /// The dry run of a registry. It gets every row, and then compares them as an import does.
 pub struct LicencePreview {
@@ -50,8 +50,12 @@ impl LicencePreview {
     ///
     /// # Errors
     /// If the key, the state directory or the ledger cannot be read, or a newer export was imported.
-    pub async fn with_ledger(client: &Client, job: &Job, observer: &dyn Observer) -> anyhow::Result<Self> {
-        let dir = client.state_dir().context("the client has no state directory")?;
+    pub async fn with_ledger(
+        client: &Client,
+        job: &Job,
+        observer: &dyn Observer,
+    ) -> Result<Self, ImportError> {
+        let dir = state_dir_of(client)?;
         let key = ImportKey::read(&job.key_file)?;
         let lock = ImportLock::for_import(dir, observer).await?;
         let exported = ExportTime::check(dir, job)?;
@@ -67,12 +71,12 @@ impl LicencePreview {
     ///
     /// # Errors
     /// If no temporary file can be created.
-    pub fn without_ledger(client: &Client, job: &Job) -> anyhow::Result<Self> {
+    pub fn without_ledger(client: &Client, job: &Job) -> Result<Self, ImportError> {
         let dir =
             client.state_dir().filter(|dir| dir.is_dir()).map_or_else(std::env::temp_dir, Path::to_owned);
         let registry =
             Arc::new(Registry::new(client, &dir, ImportKey([0; 32]), &job.import, Issuers::default()));
-        let known = Known::nothing(Arc::clone(&registry)).with_context(|| registry.using())?;
+        let known = Known::nothing(Arc::clone(&registry)).during(|| registry.using())?;
 
         Self::new(known, job, None, None)
     }
@@ -82,10 +86,9 @@ impl LicencePreview {
         job: &Job,
         exported: Option<ExportTime>,
         lock: Option<ImportLock>,
-    ) -> anyhow::Result<Self> {
+    ) -> Result<Self, ImportError> {
         let registry = &known.registry;
-        let export =
-            Export::new(Arc::clone(registry), registry.dir(), false).with_context(|| registry.using())?;
+        let export = Export::new(Arc::clone(registry), registry.dir(), false).during(|| registry.using())?;
 
         Ok(Self {
             basis: Basis::new(known, job.mapping.kind(), job.import.clone(), exported),
@@ -99,7 +102,12 @@ impl LicencePreview {
     ///
     /// # Errors
     /// If a temporary file cannot be written.
-    pub fn add(&mut self, file: &Path, rows: &Rows, row: &Result<Row, IntakeError>) -> anyhow::Result<()> {
+    pub fn add(
+        &mut self,
+        file: &Path,
+        rows: &Rows,
+        row: &Result<Row, IntakeError>,
+    ) -> Result<(), ImportError> {
         self.source.take_if(|source| source.file != file);
         let source = self.source.get_or_insert_with(|| Source::new(file, rows));
 
@@ -117,7 +125,7 @@ impl LicencePreview {
     ///
     /// # Errors
     /// If a temporary file cannot be read, or the observer fails.
-    pub fn finish(self, observer: &dyn Observer) -> anyhow::Result<LicenceForecast> {
+    pub fn finish(self, observer: &dyn Observer) -> Result<LicenceForecast, ImportError> {
         let mut forecast = LicenceForecast { is_compared: self.lock.is_some(), ..LicenceForecast::default() };
         let mut unrecorded = 0;
 

@@ -12,7 +12,7 @@ use crate::input_file::InputFile;
 use crate::problems::{Problems, RowText, can_save};
 use crate::reader::Source;
 use crate::spool::Text;
-use crate::{Counts, Job, Observer, Progress, Unusable};
+use crate::{Counts, ImportError, Job, Observer, Progress};
 
 pub(super) struct Reader {
     pub(super) job: Job,
@@ -26,7 +26,7 @@ pub(super) struct Reader {
 
 impl Reader {
     /// Reads all files.
-    pub(super) fn read(mut self, files: &[InputFile]) -> anyhow::Result<(Export, Counts)> {
+    pub(super) fn read(mut self, files: &[InputFile]) -> Result<(Export, Counts), ImportError> {
         let total = files.iter().map(|file| file.bytes).sum();
         let mut before = 0;
 
@@ -44,7 +44,7 @@ impl Reader {
     }
 
     /// `before` is the size of the earlier files, and `total` that of all.
-    fn file(&mut self, file: &InputFile, (before, total): (u64, u64)) -> anyhow::Result<()> {
+    fn file(&mut self, file: &InputFile, (before, total): (u64, u64)) -> Result<(), ImportError> {
         let mut rows = file.open(&self.job, &self.problems)?.without_formers();
         let source = Source::new(&file.path, &rows);
 
@@ -64,10 +64,10 @@ impl Reader {
 
         self.counts.add_file(&rows);
         read?;
-        self.problems.lock().finished_file(&file.path, &rows)
+        Ok(self.problems.lock().finished_file(&file.path, &rows)?)
     }
 
-    fn row(&mut self, row: Row, rows: &Rows, source: &Arc<Source>) -> anyhow::Result<()> {
+    fn row(&mut self, row: Row, rows: &Rows, source: &Arc<Source>) -> Result<(), ImportError> {
         if row.is_unfinished {
             return self.bad_row(
                 &RowError::unfinished(&source.file.display().to_string(), row.at),
@@ -82,11 +82,11 @@ impl Reader {
         }
     }
 
-    fn bad_row(&mut self, error: &RowError, rows: &Rows, source: &Arc<Source>) -> anyhow::Result<()> {
+    fn bad_row(&mut self, error: &RowError, rows: &Rows, source: &Arc<Source>) -> Result<(), ImportError> {
         if rows.is_rejects_file() && matches!(error.fault, RowFault::LongRow { .. }) {
             // Stop the import. Otherwise the rejects file would be replaced, and the rows that this overlong
             // row spans would be lost.
-            return Err(Unusable(error.to_string()).into());
+            return Err(ImportError::Unusable(error.to_string()));
         }
 
         self.is_whole &= can_save(&error.fault);
@@ -98,6 +98,6 @@ impl Reader {
 
         let mut problems = self.problems.lock();
         problems.bad_row(error, self.job.strict)?;
-        problems.save_reject(source, b"", text.as_ref())
+        Ok(problems.save_reject(source, b"", text.as_ref())?)
     }
 }

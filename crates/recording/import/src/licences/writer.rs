@@ -7,7 +7,6 @@ use std::fmt::Display;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use anyhow::Context as _;
 use futures::{StreamExt as _, stream};
 use muniment_client::{Class, Client, Error, Submitted};
 use muniment_core::v1::Record;
@@ -24,8 +23,7 @@ use super::fact::PRECAUTION_LIFTED;
 use super::plan::{Outcome, Plan, unrecorded_summary};
 use super::row::Origin;
 use crate::problems::Problems;
-use crate::run::STOPPED;
-use crate::{Report, Unusable};
+use crate::{ImportError, Report};
 
 /// A batch ends after this many rows, even if few of them need a record.
 const BATCH_ROWS: usize = 4_096;
@@ -50,7 +48,11 @@ struct Batch {
 }
 
 /// Compares each licence with the ledger, and sends the plans to the [`Writer`] until that stops.
-pub(super) fn plan_batches(export: Export, basis: &Basis, writer: &Sender<Vec<Plan>>) -> anyhow::Result<()> {
+pub(super) fn plan_batches(
+    export: Export,
+    basis: &Basis,
+    writer: &Sender<Vec<Plan>>,
+) -> Result<(), ImportError> {
     let mut batch = Batch::default();
 
     export.each(|group| {
@@ -90,7 +92,7 @@ impl Writer<'_> {
         mut self,
         mut batches: Receiver<Vec<Plan>>,
         progress: impl Fn(u64),
-    ) -> anyhow::Result<(Report, UnixMillis)> {
+    ) -> Result<(Report, UnixMillis), ImportError> {
         let Self { client, strict, .. } = self;
         let submit = move |mut plans: Vec<Plan>| async move {
             // A strict import writes only the licences before its first conflict.
@@ -109,7 +111,7 @@ impl Writer<'_> {
         let mut rows = 0;
         let mut unrecorded = 0;
         while let Some((plans, results)) = submitted.next().await {
-            let mut results = results.context(STOPPED)?.into_iter();
+            let mut results = results.map_err(ImportError::stopped)?.into_iter();
             for plan in &plans {
                 self.account(plan, &mut results)?;
                 rows += plan.rows.len() as u64;
@@ -131,7 +133,7 @@ impl Writer<'_> {
         &mut self,
         plan: &Plan,
         results: impl Iterator<Item = Result<Submitted, Error>>,
-    ) -> anyhow::Result<()> {
+    ) -> Result<(), ImportError> {
         let mut refusal = None;
         let mut written = Vec::new();
 
@@ -143,7 +145,7 @@ impl Writer<'_> {
                 }
                 // The outcome is unknown, or every further row would fail the same way.
                 Err(error) if matches!(error.class(), Class::Unavailable | Class::NotPermitted) => {
-                    return Err(error).context(STOPPED);
+                    return Err(ImportError::stopped(error));
                 }
                 Err(error) => refusal = refusal.or(Some(error)),
             }
@@ -188,15 +190,15 @@ impl Writer<'_> {
     }
 
     /// Reports and saves a row that is not wholly in the ledger. That ends a strict import.
-    fn reject(&self, row: &Origin, why: impl Display, written: &[Kind]) -> anyhow::Result<()> {
+    fn reject(&self, row: &Origin, why: impl Display, written: &[Kind]) -> Result<(), ImportError> {
         let written = written.iter().map(|kind| format!(". Its `{}` record was written", kind.row().name));
         let what = format!("{row}: {why}{}", written.collect::<Vec<_>>().concat());
         if self.strict {
-            return Err(Unusable(what).into());
+            return Err(ImportError::Unusable(what));
         }
         let mut problems = self.problems.lock();
         problems.report(what)?;
-        problems.save_reject(&row.source, b"", row.text.as_ref())
+        Ok(problems.save_reject(&row.source, b"", row.text.as_ref())?)
     }
 }
 

@@ -11,7 +11,7 @@ use muniment_log_parser::{Import, IntakeError, Mapping, Row, RowError, Rows, eve
 
 use super::progress::Bar;
 use crate::exit::Exit;
-use crate::{failure, proto_json};
+use crate::proto_json;
 
 const PRINTED: u64 = 3;
 /// How long a dry run waits for the rules version.
@@ -30,7 +30,7 @@ pub(super) async fn run(client: &Client, mut job: Job) -> anyhow::Result<Exit> {
         let compared = LicencePreview::with_ledger(client, &job, &Bar::new()).await;
         match compared {
             Ok(licences) => return preview(&job, Some(licences)),
-            Err(error) => console::note(format_args!("an import would fail: {}", failure::message(&error)))?,
+            Err(error) => console::note(format_args!("an import would fail: {}", console::describe(&error)))?,
         }
     }
     preview(&job, Some(LicencePreview::without_ledger(client, &job)?))
