@@ -43,7 +43,8 @@ fn unsupported() -> Refusal {
 
 /// Never waits for memory: bodies that are half read could otherwise block each other.
 fn reserve(budget: &Arc<Semaphore>, bytes: usize) -> Result<OwnedSemaphorePermit, Refusal> {
-    let permit = u32::try_from(bytes).ok().and_then(|it| Arc::clone(budget).try_acquire_many_owned(it).ok());
+    let permit =
+        u32::try_from(bytes).ok().and_then(|bytes| Arc::clone(budget).try_acquire_many_owned(bytes).ok());
     permit.ok_or_else(|| Refusal::new("busy", "too many bodies are waiting: try again"))
 }
 
@@ -62,12 +63,14 @@ impl Body {
         if incoming.size_hint().lower() > BODY_BYTES_MAX as u64 {
             return Err(too_large());
         }
+
         let mut body = Self { bytes: Vec::new(), reserved: reserve(budget, 0)? };
         while let Some(frame) = incoming.frame().await {
             let frame =
                 frame.map_err(|_| Refusal::new("incomplete", "the body ended early: send it again"))?;
             body.append(frame.data_ref().map_or(&[], |data| data))?;
         }
+
         if body.bytes.starts_with(ZSTD_MAGIC) { Err(unsupported()) } else { Ok(body) }
     }
 

@@ -42,16 +42,19 @@ impl Bridge {
         read_mapping: &dyn Fn(&Path, &Path) -> Result<Mapping, E>,
     ) -> Result<Self, E> {
         let sources = Source::load_all(config, read_mapping)?;
+
         // The usual soft limit of 1,024 files is less than one listener's connections.
         let maximum = getrlimit(Resource::Nofile).maximum;
         if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
             tracing::warn!("cannot raise the limit of open files: {error}");
         }
-        let (mut bridge, mut contexts) =
-            (Self { tasks: Tasks::new(), addresses: Vec::new(), lock: None }, Vec::new());
+
+        let mut bridge = Self { tasks: Tasks::new(), addresses: Vec::new(), lock: None };
+        let mut contexts = Vec::new();
         for (name, sources) in by_context(&sources) {
             contexts.push(Running::start(open(name.as_deref())?, name, sources, &mut bridge.tasks)?);
         }
+
         bridge.listen(config, &sources, &contexts).await?;
         Ok(bridge)
     }
@@ -66,23 +69,34 @@ impl Bridge {
             config.state.as_ref().filter(|_| config.intake.is_some()).map(|state| config.dir.join(state));
         let rejects = state.as_ref().map(|state| self.open_state(state, sources)).transpose()?;
         let metrics = Arc::new(Metrics::new(sources, rejects.clone(), certificates(config, contexts)));
+
         if let (Some(intake), Some(state), Some(rejects)) = (&config.intake, state, rejects) {
             let handlers =
-                by_source(contexts, |it| it.intake(&state, (&metrics, &rejects), &mut self.tasks))?;
-            let (tls, listener) = (tls(config, intake)?, self.bind("intake", intake.listen).await?);
+                by_source(contexts, |context| context.intake(&state, (&metrics, &rejects), &mut self.tasks))?;
+            let tls = tls(config, intake)?;
+            let listener = self.bind("intake", intake.listen).await?;
             self.spawn(serve(listener, tls, handlers));
         }
+
         if let Some(check) = &config.check {
             let listener = self.bind("check", check.listen).await?;
-            self.spawn(serve(listener, None, by_source(contexts, |it| Ok(it.check(check, &metrics)))?));
-            for table in sources.values().flat_map(|it| &it.check).flat_map(|it| it.tables.clone()) {
+            self.spawn(serve(
+                listener,
+                None,
+                by_source(contexts, |context| Ok(context.check(check, &metrics)))?,
+            ));
+
+            let checks = sources.values().flat_map(|source| &source.check);
+            for table in checks.flat_map(|check| check.tables.clone()) {
                 self.spawn(async move { table.reload().await });
             }
         }
+
         if let Some(internal) = &config.internal {
             let listener = self.bind("internal", internal.listen).await?;
             self.spawn(serve(listener, None, metrics));
         }
+
         Ok(())
     }
 
@@ -151,8 +165,8 @@ fn certificates(config: &Config, contexts: &[Running]) -> Certificates {
     let intake = config
         .intake
         .iter()
-        .flat_map(|it| &it.certificate)
-        .map(|it| (INTAKE.to_owned(), config.dir.join(it)));
+        .flat_map(|intake| &intake.certificate)
+        .map(|file| (INTAKE.to_owned(), config.dir.join(file)));
     Certificates(intake.chain(contexts.iter().map(Running::certificate)).collect())
 }
 

@@ -55,14 +55,18 @@ impl Finding {
 
 impl Handler for Check {
     async fn handle(self: Arc<Self>, request: Request) -> Response {
-        let (began, (head, _)) = (Instant::now(), request.into_parts());
+        let began = Instant::now();
+        let (head, _) = request.into_parts();
+
         let path = head.uri.path().strip_prefix("/v1/check/").unwrap_or_default();
         let (name, rest) = path.split_once('/').unwrap_or((path, ""));
-        let Some((source, check)) = self.sources.get(name).and_then(|it| Some((it, it.check.as_ref()?)))
+        let Some((source, check)) =
+            self.sources.get(name).and_then(|source| Some((source, source.check.as_ref()?)))
         else {
             let advice = "call /v1/check/SOURCE/ROUTE, with a source that has a `check`";
             return self.respond("", Mode::Enforce, &Finding::undecided(advice), began);
         };
+
         let (finding, names) = match self.decide(source, check, rest, &head.headers).await {
             Ok(decided) => decided,
             // The gateway needs the provider, data set and consumer from the tables to record the request.
@@ -72,6 +76,7 @@ impl Handler for Check {
             }
             Err(finding) => (finding, Names::new()),
         };
+
         let mut response = self.respond(&source.name, check.mode, &finding, began);
         for (field, name) in &names {
             if let Ok(header) = header_of(field).parse() {
@@ -81,6 +86,7 @@ impl Handler for Check {
         if check.gateway == Gateway::Traefik {
             name_exchange(&head.headers, &finding.checked, response.headers_mut());
         }
+
         response
     }
 }
@@ -96,13 +102,16 @@ impl Check {
         rest: &str,
         headers: &HeaderMap,
     ) -> Result<(Finding, Names), Finding> {
-        let ((mut row, is_ambiguous), mut names) = (request::row(check, rest, headers)?, Names::new());
+        let (mut row, is_ambiguous) = request::row(check, rest, headers)?;
+        let mut names = Names::new();
         for table in &check.tables {
             names.extend(table.find(&row).map_err(|why| Finding::invalid(table.shape.columns[0], why))?);
         }
+
         for (field, name) in &names {
-            let expected = headers.get(header_of(field)).map(|it| String::from_utf8_lossy(it.as_bytes()));
-            if expected.is_some_and(|it| spelling::identifier(&it).as_ref() != Ok(name)) {
+            let expected =
+                headers.get(header_of(field)).map(|value| String::from_utf8_lossy(value.as_bytes()));
+            if expected.is_some_and(|expected| spelling::identifier(&expected).as_ref() != Ok(name)) {
                 let why = format!(
                     "a table gives the {field} {name}, but the caller expects another: correct one of them"
                 );
@@ -110,6 +119,7 @@ impl Check {
             }
         }
         row.extend(names.iter().map(|(field, name)| ((*field).to_owned(), name.as_str().into())));
+
         // An ambiguous path still gets the names. Otherwise a caller could keep its request out of the
         // ledger.
         let finding = if is_ambiguous {
@@ -119,6 +129,7 @@ impl Check {
             let decided = timeout(VERDICT_TIMEOUT, Box::pin(self.judge.decide(source, check, row))).await;
             decided.unwrap_or_else(late).unwrap_or_else(|finding| finding)
         };
+
         if let Some((provider, data_set)) = names.get("provider").zip(names.get("data_set")) {
             self.check_route(provider, data_set, finding.checked.decision)?;
         }
@@ -132,6 +143,7 @@ impl Check {
         if !grants.knows_owners() {
             return Err(Finding::undecided("the routes cannot be checked until the ledger has been read"));
         }
+
         let (reason, why) = match grants.foreign(provider) {
             Some(why) => ("provider", format!("a route names {provider}, but {why}")),
             None if decision == Decision::Allow || grants.has_granted(data_set) => return Ok(()),
@@ -142,6 +154,7 @@ impl Check {
                 ),
             ),
         };
+
         Err(if decision == Decision::Undecided {
             Finding::undecided(why)
         } else {
@@ -157,13 +170,16 @@ impl Check {
             Decision::Deny => StatusCode::FORBIDDEN,
             Decision::Undecided | Decision::Unchecked => StatusCode::SERVICE_UNAVAILABLE,
         };
+
         let decision = checked.decision.name();
         self.metrics.checked(source, decision, began.elapsed());
         if let Some((reason, message)) = why {
             self.metrics.log(source, reason, message);
         }
+
         let mut response = text(status, decision);
-        let (headers, flags) = (response.headers_mut(), Vec::from_iter(verdict.flags().map(|it| it.code())));
+        let headers = response.headers_mut();
+        let flags = Vec::from_iter(verdict.flags().map(|flag| flag.code()));
         append(headers, HeaderName::from_static("muniment-decision"), decision);
         append(headers, HeaderName::from_static("muniment-flags"), &flags.join(","));
         append(headers, HeaderName::from_static("muniment-check"), &checked.to_string());
@@ -184,10 +200,12 @@ fn name_exchange(request: &HeaderMap, checked: &Checked, response: &mut HeaderMa
     if let Err(error) = getrandom::fill(&mut random) {
         return tracing::warn!("cannot generate a request's ID: {error}");
     }
+
     let is_id = |id: &&str| id.len() == 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
     let consumers = request.get(CONSUMERS_ID).and_then(|id| id.to_str().ok()).filter(is_id);
     let id = muniment_core::hex(&random);
     let exchange = consumers.map_or_else(|| id.clone(), |consumers| format!("{id}-{consumers}"));
+
     append(response, HeaderName::from_static("muniment-exchange"), &exchange);
     append(response, header::SET_COOKIE, &format!("muniment_id={id}; Max-Age=0"));
     append(response, header::SET_COOKIE, &format!("muniment_check={checked}; Max-Age=0"));

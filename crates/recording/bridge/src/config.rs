@@ -136,6 +136,7 @@ impl Config {
     fn parse(text: &str) -> Result<Self, BridgeError> {
         let config: Self = toml::from_str(text).map_err(|error| BridgeError::Config(error.to_string()))?;
         let refuse = |key: &str, what: &str| Err(BridgeError::config(key, what));
+
         if let Some(IntakeConfig { listen, certificate, key }) = &config.intake {
             if certificate.is_some() != key.is_some() {
                 return refuse("intake", "set both `certificate` and `key`, or neither");
@@ -149,6 +150,7 @@ impl Config {
                 return refuse("state", "the intake needs a directory of its own: set one");
             }
         }
+
         match &config.check {
             None if config.intake.is_none() => {
                 return refuse("intake", "set `intake.listen` or `check.listen`");
@@ -162,6 +164,7 @@ impl Config {
             }
             _ => {}
         }
+
         if config.sources.is_empty() {
             return refuse("sources", "add a table [sources.NAME] with a `mapping`");
         }
@@ -175,12 +178,15 @@ impl Config {
         let is_valid = |name: &String| (1..=64).contains(&name.len()) && name.bytes().all(is_plain);
         // A context's name is used as the name of a directory.
         let is_context = |name: &String| !name.starts_with('.') && is_valid(&name.replace('.', "-"));
-        if let Some((name, _)) = config.sources.iter().find(|(_, it)| !it.context.iter().all(is_context)) {
+        if let Some((name, _)) =
+            config.sources.iter().find(|(_, source)| !source.context.iter().all(is_context))
+        {
             return refuse(
                 &format!("sources.{name}.context"),
                 "use 1 to 64 ASCII letters, digits, `-`, `_` or `.`",
             );
         }
+
         match config.sources.keys().find(|name| !is_valid(name)) {
             Some(name) => {
                 refuse(&format!("sources.{name:?}"), "use 1 to 64 ASCII letters, digits, `-` or `_`")

@@ -94,7 +94,8 @@ impl Running {
                 .map_err(|what| BridgeError::config(format!("sources.{name}.tag_keys"), what))?;
         }
         let needs_grants = sources.values().any(|source| {
-            source.mapping.needs_grants() || source.check.as_ref().is_some_and(|it| !it.tables.is_empty())
+            source.mapping.needs_grants()
+                || source.check.as_ref().is_some_and(|check| !check.tables.is_empty())
         });
         let (grants, refresh) = Grants::new(client.clone(), base, needs_grants);
         tasks.spawn(refresh.map(Ok).instrument(span(name.as_ref())));
@@ -118,8 +119,12 @@ impl Running {
             self.name.as_ref().map_or_else(|| state.to_owned(), |name| state.join("contexts").join(name));
         let pending = Pending::open(&state)
             .map_err(|error| BridgeError::config(format!("state {}", state.display()), error))?;
-        let (context, is_shared) = (self.context.clone(), self.name.is_some());
-        let (left, (work, queue)) = (pending.read(&context.client)?, mpsc::unbounded_channel());
+
+        let context = self.context.clone();
+        let is_shared = self.name.is_some();
+        let left = pending.read(&context.client)?;
+
+        let (work, queue) = mpsc::unbounded_channel();
         let shared = (self.grants.clone(), Arc::clone(metrics));
         let intake = Arc::new(Intake::new(
             (context.client.clone(), self.sources.clone()),
@@ -127,6 +132,7 @@ impl Running {
             Arc::clone(rejects),
             work,
         ));
+
         let waiting = Arc::clone(&intake);
         let writing = async move {
             let key = Box::pin(waiting.key.open(&context, is_shared)).await?;
@@ -135,6 +141,7 @@ impl Running {
             Ok(())
         };
         tasks.spawn(writing.instrument(span(self.name.as_ref())));
+
         Ok(intake)
     }
 

@@ -45,7 +45,7 @@ impl Envelope {
     /// Refuses OTLP in protobuf, which the bridge cannot read. The sender can be configured to send JSON.
     pub(crate) fn check_headers(self, headers: &HeaderMap) -> Result<(), Refusal> {
         let content_type =
-            headers.get(header::CONTENT_TYPE).and_then(|it| it.to_str().ok()).unwrap_or_default();
+            headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
         if self == Self::OtlpJson && content_type.contains("protobuf") {
             return Err(Refusal::new("encoding", "OTLP must be JSON: set `encoding: json` in the exporter"));
         }
@@ -64,6 +64,7 @@ impl Envelope {
         reads_json: bool,
     ) -> Result<Option<Opened>, &'static str> {
         let json = str::from_utf8(body).unwrap_or_default().trim_start_matches('\u{feff}').trim();
+
         match self {
             Self::Cloudevents if headers.contains_key("ce-specversion") => {
                 let event = binary_event(headers, body).ok_or("the event's headers cannot be read")?;
@@ -89,7 +90,8 @@ impl Envelope {
 pub(crate) fn unwrapped(body: &[u8], mapping: &Mapping) -> Option<Vec<u8>> {
     let lines = || body.split_inclusive(|byte| *byte == b'\n');
     mapping.unwrapped(lines().next()?)?;
-    let unwrap = |line: &[u8]| mapping.unwrapped(line).map_or_else(|| line.to_vec(), |it| (it + "\n").into());
+    let unwrap =
+        |line: &[u8]| mapping.unwrapped(line).map_or_else(|| line.to_vec(), |row| (row + "\n").into());
     Some(lines().flat_map(unwrap).collect())
 }
 
@@ -109,8 +111,9 @@ fn push_line(lines: &mut Vec<u8>, json: &str) {
 
 /// Whether a body starts with a line that is one JSON object.
 fn starts_with_row(body: &[u8]) -> bool {
-    let line =
-        String::from_utf8_lossy(body.trim_ascii_start().split(|it| *it == b'\n').next().unwrap_or_default());
+    let line = String::from_utf8_lossy(
+        body.trim_ascii_start().split(|byte| *byte == b'\n').next().unwrap_or_default(),
+    );
     let line = line.trim_start_matches('\u{feff}');
     line.starts_with('{') && serde_json::from_str::<&RawValue>(line).is_ok()
 }
@@ -121,7 +124,9 @@ fn values(json: &str) -> Option<Opened> {
     if let Some(items) = json.starts_with('[').then(|| rows_at(json, "")).flatten() {
         return Some(Opened::of(items));
     }
-    let (mut opened, is_list) = (Opened::default(), json.starts_with('['));
+
+    let mut opened = Opened::default();
+    let is_list = json.starts_with('[');
     let mut rest = &json[usize::from(is_list)..];
     loop {
         let mut values = serde_json::Deserializer::from_str(rest).into_iter::<&RawValue>();
@@ -143,6 +148,7 @@ fn values(json: &str) -> Option<Opened> {
                 return Some(opened);
             }
         }
+
         rest = rest[values.byte_offset()..].trim_start();
         rest = rest.strip_prefix(',').filter(|_| is_list).unwrap_or(rest);
     }

@@ -43,7 +43,8 @@ struct Refresher {
 impl Grants {
     /// Returns the handle, and the task to run.
     pub(crate) fn new(client: Client, base: Import, needs_grants: bool) -> (Self, impl Future<Output = ()>) {
-        let ((publish, latest), (requests, queue)) = (watch::channel(None), mpsc::unbounded_channel());
+        let (publish, latest) = watch::channel(None);
+        let (requests, queue) = mpsc::unbounded_channel();
         let (owners, known) = watch::channel(None);
         (
             Self { latest, requests, owners: known, bureau: base.submitter },
@@ -72,7 +73,7 @@ impl Grants {
     /// Whether one of this bureau's own grants, as last read, lists a data set.
     pub(crate) fn has_granted(&self, data_set: &String) -> bool {
         let latest = self.latest.borrow().clone();
-        latest.is_some_and(|it| it.grants.values().flatten().any(|grant| grant.is_own_for(data_set)))
+        latest.is_some_and(|import| import.grants.values().flatten().any(|grant| grant.is_own_for(data_set)))
     }
 
     /// The parameters as last read. Waits until they have been read once.
@@ -95,7 +96,9 @@ impl Refresher {
         publish: watch::Sender<Option<Arc<Import>>>,
         mut queue: mpsc::UnboundedReceiver<Reply>,
     ) {
-        let (mut waiting, mut has_failed) = (Vec::<Reply>::new(), false);
+        let mut waiting = Vec::<Reply>::new();
+        let mut has_failed = false;
+
         loop {
             let refreshed = Box::pin(self.refresh()).await;
             match &refreshed {
@@ -106,6 +109,7 @@ impl Refresher {
             if std::mem::replace(&mut has_failed, refreshed.is_err()) && !has_failed {
                 tracing::info!("the ledger answers again");
             }
+
             waiting.drain(..).for_each(|reply| drop(reply.send(refreshed.clone())));
             // All requests that are waiting share the next refresh, which starts after they arrived.
             if tokio::time::timeout(REFRESH_INTERVAL, queue.recv_many(&mut waiting, usize::MAX)).await
@@ -119,18 +123,23 @@ impl Refresher {
     /// Usually one call: the ledger's counts by kind show whether anything has changed.
     async fn refresh(&mut self) -> Result<Arc<Import>, Refusal> {
         let statistics = self.client.statistics(Freshness::Linearizable).await?;
+
         let count = |matters: fn(Kind) -> bool| -> u64 {
             let kinds = statistics.by_kind.iter();
             kinds
-                .filter(|it| u8::try_from(it.kind).ok().and_then(Kind::from_number).is_some_and(matters))
-                .map(|it| it.count)
+                .filter(|total| {
+                    u8::try_from(total.kind).ok().and_then(Kind::from_number).is_some_and(matters)
+                })
+                .map(|total| total.count)
                 .sum()
         };
         let governance = count(|kind| kind.row().nature == Nature::Governance);
         let leaves = governance + count(|kind| GRANT_KINDS.contains(&kind));
+
         if let Some((_, import)) = self.loaded.as_ref().filter(|(before, _)| *before == leaves) {
             return Ok(Arc::clone(import));
         }
+
         let mut import = self.base.clone();
         read_rules(&self.client, &mut import).await?;
         if self.needs_grants && leaves > 0 {
@@ -142,6 +151,7 @@ impl Refresher {
             query_grants(&self.client, &owners, &mut self.listed.1, &mut import).await?;
             self.owners.send_replace(Some(owners));
         }
+
         Ok(Arc::clone(&self.loaded.insert((leaves, Arc::new(import))).1))
     }
 }

@@ -111,9 +111,12 @@ impl Delivery {
 
 impl Handler for Intake {
     async fn handle(self: Arc<Self>, request: Request) -> Response {
-        let (began, (head, mut incoming)) = (Instant::now(), request.into_parts());
+        let began = Instant::now();
+        let (head, mut incoming) = request.into_parts();
+
         let name = head.uri.path().strip_prefix("/v1/rows/").filter(|_| head.method == Method::POST);
         let source = name.and_then(|name| self.sources.get(name.trim_end_matches('/')));
+
         let taken = timeout(REQUEST_TIMEOUT, Box::pin(self.take(source, &head, &mut incoming))).await;
         let late = |_| Err(Refusal::new("timeout", "the rows were not written in time: send them again"));
         let name = source.map_or("", |source| &source.name);
@@ -124,8 +127,10 @@ impl Handler for Intake {
             }
             Err(refusal) => refusal,
         };
+
         self.metrics.refused(name, &refusal);
         drop(timeout(REQUEST_TIMEOUT.saturating_sub(began.elapsed()), body::discard(&mut incoming)).await);
+
         let mut response = text(StatusCode::SERVICE_UNAVAILABLE, &refusal.message);
         response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
         response
@@ -139,8 +144,8 @@ impl Intake {
         rejects: Arc<Rejects>,
         writer: mpsc::UnboundedSender<Work>,
     ) -> Self {
-        let (body_bytes, mapped_rows) =
-            (Arc::new(Semaphore::new(WAITING_BYTES_MAX)), Semaphore::new(MAPPED_ROWS_MAX));
+        let body_bytes = Arc::new(Semaphore::new(WAITING_BYTES_MAX));
+        let mapped_rows = Semaphore::new(MAPPED_ROWS_MAX);
         Self {
             client,
             sources,
@@ -167,6 +172,7 @@ impl Intake {
                 "POST to /v1/rows/SOURCE, with a source of the bridge's configuration",
             )
         })?;
+
         let authorization = head.headers.get(header::AUTHORIZATION).map_or(&[][..], HeaderValue::as_bytes);
         if !source.tokens.as_ref().is_some_and(|tokens| tokens.accepts(authorization)) {
             return Err(Refusal::new(
@@ -174,17 +180,21 @@ impl Intake {
                 "send `Authorization: Bearer TOKEN`, with this source's token",
             ));
         }
+
         source.envelope.check_headers(&head.headers)?;
         let body = Body::read(&head.headers, incoming, &self.body_bytes).await?;
+
         let mut delivery = Delivery::default();
         if let Some(lines) = block_in_place(|| lines(source, &head.headers, body, &mut delivery))? {
             let written = self.write(source, &lines, &mut delivery).await;
             // If the write failed, count only the rows that were written. The sender delivers the body again,
             // and the other rows are counted then.
-            let (written_rows, without_id) = (delivery.counts.written, delivery.counts.without_id);
+            let written_rows = delivery.counts.written;
+            let without_id = delivery.counts.without_id;
             let partial = RowCounts { written: written_rows, without_id, ..RowCounts::default() };
             written.inspect_err(|_| self.metrics.rows(&source.name, partial))?;
         }
+
         // Bad rows are saved last, so that the retries during an outage do not save them again and again.
         if let Some(fault) = &delivery.first_fault {
             let body = delivery.bad_body.as_deref();
@@ -203,6 +213,7 @@ impl Intake {
                 "rejected; the first: {fault}"
             );
         }
+
         self.metrics.rows(&source.name, delivery.counts);
         Ok(delivery.response(source.envelope))
     }
@@ -211,6 +222,7 @@ impl Intake {
         let import = source.import(&self.grants.current().await?);
         let import = block_in_place(|| with_tag_keys(&self.client, source, import))
             .map_err(|what| Refusal::new("tag_keys", what))?;
+
         let stopping = || Refusal::ledger("the bridge is stopping");
         let key = &self.key.opened().await.ok_or_else(stopping)?;
         if source.mapping.needs_grants() && import.grants.is_empty() {
@@ -218,6 +230,7 @@ impl Intake {
                         every row would be flagged: record the authorisations first";
             return Err(Refusal::new("no_grants", what));
         }
+
         let reading = key.reading(&source.mapping, import.rules);
         let mut rows = block_in_place(|| rows(source, lines, import))?;
         loop {
@@ -228,6 +241,7 @@ impl Intake {
             let chunk = block_in_place(|| self.map_chunk(&mut rows, (key, reading), lines, delivery))?;
             drop(permits.split(CHUNK_ROWS - chunk.entries.len()));
             chunk.foreign.into_iter().for_each(|why| self.metrics.log(&source.name, "provider", why));
+
             if !chunk.entries.is_empty() {
                 let (reply, outcomes) = oneshot::channel();
                 drop(self.writer.send(Work { entries: chunk.entries, reply }));
@@ -239,10 +253,12 @@ impl Intake {
                     }
                 }
             }
+
             if chunk.is_last {
                 break;
             }
         }
+
         delivery.counts.skipped = rows.skipped();
         if rows.lacks_rows() {
             delivery.counts.skipped = 0;
@@ -258,7 +274,9 @@ impl Intake {
         lines: &Bytes,
         delivery: &mut Delivery,
     ) -> Result<Chunk, Refusal> {
-        let (mut chunk, mut bytes) = (Chunk::default(), 0);
+        let mut chunk = Chunk::default();
+        let mut bytes = 0;
+
         for _ in 0..CHUNK_ROWS {
             match rows.next() {
                 None => return Ok(Chunk { is_last: true, ..chunk }),
@@ -267,14 +285,17 @@ impl Intake {
                         delivery.reject_row(rows.raw(), error);
                         continue;
                     }
+
                     self.key.admit(&row)?;
                     chunk.foreign =
                         chunk.foreign.or_else(|| self.grants.foreign(reporting_provider(&row.record)?));
+
                     let allowances = std::mem::take(&mut row.allowances);
                     let event = key.event_of(row, reading).map_err(Refusal::ledger)?;
                     let prepared = self.client.prepare_with(event.record, event.blind)?;
                     bytes += prepared.record.bytes.len();
                     delivery.counts.without_id += u64::from(!event.has_id);
+
                     chunk.entries.push(Entry {
                         prepared,
                         identity: event.identity,
@@ -289,6 +310,7 @@ impl Intake {
                 }
                 Some(Err(error)) => delivery.reject_body(lines, error),
             }
+
             if bytes >= CHUNK_BYTES {
                 break;
             }
@@ -300,8 +322,8 @@ impl Intake {
 /// The record's provider, if the record is a report from the provider's side.
 fn reporting_provider(record: &Record) -> Option<&str> {
     match record.body.as_ref()? {
-        record::Body::AccessExecuted(it) if it.side() == Side::Provider => Some(&it.provider),
-        record::Body::DataDelivered(it) => Some(&it.provider),
+        record::Body::AccessExecuted(access) if access.side() == Side::Provider => Some(&access.provider),
+        record::Body::DataDelivered(delivery) => Some(&delivery.provider),
         _ => None,
     }
 }
@@ -334,6 +356,7 @@ fn lines(
             }
         }
     };
+
     delivery.reject_body(&Bytes::from_owner(body), fault);
     Ok(None)
 }

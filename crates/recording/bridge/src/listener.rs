@@ -64,21 +64,26 @@ pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsIdentity>, handl
     let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(REQUEST_TIMEOUT).max_buf_size(BUFFER_BYTES);
+
     while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
-        let stream = match listener.accept().await.and_then(|(it, _)| it.set_nodelay(true).map(|()| it)) {
-            Ok(stream) => stream,
-            Err(error) => {
-                tracing::warn!("cannot accept a connection: {error}");
-                sleep(ACCEPT_RETRY_INTERVAL).await;
-                continue;
-            }
-        };
-        let (handler, server) = (Arc::clone(&handler), server.clone());
+        let stream =
+            match listener.accept().await.and_then(|(stream, _)| stream.set_nodelay(true).map(|()| stream)) {
+                Ok(stream) => stream,
+                Err(error) => {
+                    tracing::warn!("cannot accept a connection: {error}");
+                    sleep(ACCEPT_RETRY_INTERVAL).await;
+                    continue;
+                }
+            };
+
+        let handler = Arc::clone(&handler);
+        let server = server.clone();
         let acceptor = tls.as_ref().map(TlsIdentity::acceptor);
         let service = service_fn(move |request| {
             let response = Arc::clone(&handler).handle(request);
             async { Ok::<_, Infallible>(response.await) }
         });
+
         tokio::spawn(async move {
             // A failed connection concerns only its client, which sees the failure itself.
             match acceptor {

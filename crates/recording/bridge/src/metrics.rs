@@ -91,11 +91,13 @@ impl Metrics {
     /// `rejects` is absent if the bridge has no intake.
     pub(crate) fn new(sources: &Sources, rejects: Option<Arc<Rejects>>, certificates: Certificates) -> Self {
         let mut registry = Registry::with_prefix("muniment_bridge");
+
         let mut counter = |name, help| register(&mut registry, name, help, Family::default());
         let rows = counter("rows", "Rows by result");
         let rows_without_id = counter("rows_without_id", "Rows that a redelivery would write again");
         let requests_refused = counter("requests_refused", "Intake requests that were answered with 503");
         let checks = counter("checks", "Checks by decision, whether or not it was enforced");
+
         let mut gauge = |name, help| register(&mut registry, name, help, Family::default());
         let last_row =
             gauge("last_row_timestamp_seconds", "When the last row was taken, or the bridge started");
@@ -103,11 +105,13 @@ impl Metrics {
         let certificate_expiry = gauge("certificate_expiry_timestamp_seconds", "When a certificate expires");
         let next_tag_key =
             gauge("next_tag_key_present", "1 if the tag key that is needed in 60 days is there");
+
         let buckets: fn() -> Histogram = || Histogram::new(exponential_buckets(0.000_25, 2.0, 17));
         let mut histogram =
             |name, help| register(&mut registry, name, help, Family::new_with_constructor(buckets));
         let intake_time = histogram("intake_duration_seconds", "Time until a body was taken");
         let check_time = histogram("check_duration_seconds", "Time until a check was answered");
+
         let metrics = Self {
             registry,
             rows,
@@ -121,13 +125,14 @@ impl Metrics {
             next_tag_key,
             tag_keys: sources
                 .iter()
-                .filter_map(|(name, it)| Some((name.clone(), it.tag_keys.clone()?)))
+                .filter_map(|(name, source)| Some((name.clone(), source.tag_keys.clone()?)))
                 .collect(),
             intake_time,
             check_time,
             rejects: rejects.map(|rejects| (rejects, sources.keys().cloned().collect())),
             logged_at: Mutex::default(),
         };
+
         // An alert sees a counter's first increase only if the series existed before it.
         for (name, source) in sources {
             if metrics.rejects.is_some() {
@@ -141,6 +146,7 @@ impl Metrics {
                 drop(metrics.checks.get_or_create(&labels(name, Some(("decision", decision)))));
             }
         }
+
         metrics
     }
 
@@ -174,7 +180,8 @@ impl Metrics {
     /// Logs a warning, at most once per `LOG_INTERVAL` for each source and reason. Any request can cause one,
     /// so callers could otherwise flood the log.
     pub(crate) fn log(&self, source: &str, reason: &'static str, message: &str) {
-        let (mut logged_at, key) = (self.logged_at.lock(), (source.to_owned(), reason));
+        let mut logged_at = self.logged_at.lock();
+        let key = (source.to_owned(), reason);
         if logged_at.get(&key).is_none_or(|at| at.elapsed() >= LOG_INTERVAL) {
             logged_at.insert(key, Instant::now());
             tracing::warn!(source, reason, "{message}");
@@ -188,13 +195,16 @@ impl Metrics {
                 self.rejects_bytes.get_or_create(&labels(source, None)).set(bytes);
             }
         }
+
         for (name, expiry) in block_in_place(|| Vec::from_iter(self.certificates.expiries())) {
             self.certificate_expiry.get_or_create(&vec![("certificate", name.clone())]).set(expiry);
         }
+
         for (source, dir) in &self.tag_keys {
             let is_present = block_in_place(|| tag_keys::has_next(dir));
             self.next_tag_key.get_or_create(&labels(source, None)).set(is_present.into());
         }
+
         let mut page = String::new();
         encode(&mut page, &self.registry).map(|()| page).unwrap_or_default()
     }

@@ -72,7 +72,8 @@ impl Pending {
 
     /// Replaces the file atomically. A crash before this returns leaves nothing submitted.
     pub(crate) fn write(&self, batch: &Batch) -> io::Result<()> {
-        let records = batch.records.iter().map(|it| [&it.blind.0[..], &it.bytes].concat().into()).collect();
+        let records =
+            batch.records.iter().map(|record| [&record.blind.0[..], &record.bytes].concat().into()).collect();
         let mut draft = Draft::create(&self.path, Readers::Owner)?;
         draft.write_all(&Stored { request_id: batch.request_id.0.to_vec(), records }.encode_to_vec())?;
         draft.finish()
@@ -88,13 +89,16 @@ impl Pending {
 fn decode(bytes: Bytes, client: &Client) -> Option<Batch> {
     let stored = Stored::decode(bytes).ok().filter(|stored| !stored.records.is_empty())?;
     let request_id = RequestId(stored.request_id.try_into().ok()?);
+
     let mut batch = Batch { request_id, records: Vec::new(), digests: Vec::new() };
     for joined in stored.records {
         let (blind, bytes) = joined.split_first_chunk()?;
         let record = record::decode(bytes, Some(&client.trust().ledger_id)).ok()?;
         client.bureau().filter(|bureau| bureau.0 == record.submitter)?;
+
         batch.digests.push(record_digest(client.trust().suite, &Blind(*blind), bytes));
         batch.records.push(NewRecord { blind: Blind(*blind), bytes: joined.slice_ref(bytes) });
     }
+
     Some(batch)
 }

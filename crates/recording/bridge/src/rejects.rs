@@ -45,15 +45,19 @@ impl Rejects {
     /// crash before that leaves the sender without a response, so it sends the body again.
     pub(crate) fn save(&self, source: &str, lines: &[u8], body: Option<&[u8]>) -> io::Result<()> {
         let _guard = self.appending.lock();
-        let (dir, today) = (self.create_dir(source)?, chrono::Utc::now().date_naive());
+        let dir = self.create_dir(source)?;
+        let today = chrono::Utc::now().date_naive();
         let in_dir = |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", dir.display()));
+
         if self.bytes(source) >= BYTES_MAX {
             return Err(in_dir(io::Error::other("it holds 1 GiB: import or move its files")));
         }
+
         if let Some(body) = body {
             let name = muniment_core::hex(&Suite::Blake3.hash(&[body]).0[..8]);
             write_new(&dir.join(format!("{today}-{name}.body")), body).map_err(in_dir)?;
         }
+
         if !lines.is_empty() {
             append(&dir.join(format!("{today}.log")), lines).map_err(in_dir)?;
             File::open(&dir).and_then(|dir| dir.sync_all()).map_err(in_dir)?;
@@ -64,10 +68,12 @@ impl Rejects {
 
 fn append(path: &Path, lines: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().read(true).append(true).create(true).mode(0o600).open(path)?;
-    let (length, mut last) = (file.metadata()?.len(), [b'\n']);
+    let length = file.metadata()?.len();
+    let mut last = [b'\n'];
     if length > 0 {
         file.read_exact_at(&mut last, length - 1)?;
     }
+
     // A crash or an editor may have left the last line without its end.
     let start: &[u8] = if last == [b'\n'] { b"" } else { b"\n" };
     let written = file.write_all(start).and_then(|()| file.write_all(lines)).and_then(|()| file.sync_data());

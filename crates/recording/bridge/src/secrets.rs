@@ -54,7 +54,7 @@ impl Tokens {
         });
         let Some((scheme, token)) = authorization.split_at_checked("Bearer ".len()) else { return false };
         let given = Suite::Blake3.hash(&[token.trim_ascii()]);
-        let matches = digests.iter().fold(Choice::from(0), |found, it| found | it.0.ct_eq(&given.0));
+        let matches = digests.iter().fold(Choice::from(0), |found, digest| found | digest.0.ct_eq(&given.0));
         scheme.eq_ignore_ascii_case(b"Bearer ") && matches.into()
     }
 }
@@ -63,7 +63,9 @@ fn read_tokens(file: &Path) -> Result<Vec<Hash>, String> {
     let text = read_small_text(file).map_err(|error| format!("{}: {error}", file.display()))?;
     let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim);
     let tokens: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
-    let is_token = |it: &&str| it.len() >= TOKEN_BYTES_MIN && it.bytes().all(|byte| byte.is_ascii_graphic());
+
+    let is_token =
+        |line: &&str| line.len() >= TOKEN_BYTES_MIN && line.bytes().all(|byte| byte.is_ascii_graphic());
     if !(1..=2).contains(&tokens.len()) || !tokens.iter().all(is_token) {
         return Err(format!(
             "{}: write one or two tokens, each on a line and of at least {TOKEN_BYTES_MIN} ASCII characters \
@@ -71,6 +73,7 @@ fn read_tokens(file: &Path) -> Result<Vec<Hash>, String> {
             file.display()
         ));
     }
+
     Ok(tokens.iter().map(|token| Suite::Blake3.hash(&[token.as_bytes()])).collect())
 }
 

@@ -67,6 +67,7 @@ impl Source {
             Some(terminal) => mapping.with_terminal(terminal),
             None => mapping,
         };
+
         let is_transfer = matches!(mapping.kind(), Kind::AccessExecuted | Kind::DataDelivered);
         let faults = [
             (
@@ -92,9 +93,10 @@ impl Source {
         if let Some((_, what)) = faults.iter().find(|(applies, _)| *applies) {
             return Err(format!("the mapping {} cannot be used, because {what}", source.mapping.display()));
         }
-        if let Some(cited) = mapping.required_citations().find(|it| !source.cite.contains_key(*it)) {
+        if let Some(cited) = mapping.required_citations().find(|name| !source.cite.contains_key(*name)) {
             return Err(format!("the mapping cites {cited:?}: set `cite.{cited}` to that leaf's index"));
         }
+
         if source.check.is_some() && !mapping.reads_checks() {
             tracing::warn!(
                 source = name,
@@ -109,11 +111,13 @@ impl Source {
                  remove `container` from the mapping"
             );
         }
+
         let tokens = match &source.token_file {
             _ if config.intake.is_none() => None,
             Some(file) => Some(Tokens::open(config.dir.join(file))?),
             None => return Err("set `token_file`; `openssl rand -hex 32` prints a token".to_owned()),
         };
+
         Ok(Self {
             name: name.to_owned(),
             context: source.context.clone(),
@@ -152,24 +156,30 @@ impl SourceCheck {
                 "check.accounts: set `check.headers.{ACCOUNT_FIELD}` to the header with the account"
             ));
         }
+
         let files =
             [(&ROUTES, check.route.as_str(), &check.routes), (&ACCOUNTS, ACCOUNT_FIELD, &check.accounts)];
         let open = |(shape, key, file): (_, _, &Option<PathBuf>)| {
             Some(Lookup::open(shape, key, dir.join(file.as_ref()?)).map(Arc::new))
         };
         let tables = files.into_iter().filter_map(open).collect::<Result<Vec<_>, _>>()?;
+
         let given = check
             .headers
             .keys()
             .chain([&check.route])
-            .filter(|field| tables.iter().all(|it| it.key != **field));
-        let fields: Vec<&str> =
-            given.map(String::as_str).chain(tables.iter().flat_map(|it| it.shape.fields).copied()).collect();
+            .filter(|field| tables.iter().all(|table| table.key != **field));
+        let fields: Vec<&str> = given
+            .map(String::as_str)
+            .chain(tables.iter().flat_map(|table| table.shape.fields).copied())
+            .collect();
+
         let header = |(field, name): (&String, &String)| {
             let parsed =
                 name.parse().map_err(|_| format!("check.headers.{field}: {name:?} is no header name"));
             Ok((field.clone(), parsed?))
         };
+
         Ok(Self {
             mode: check.mode()?,
             gateway: check.gateway,

@@ -94,12 +94,15 @@ impl Shape {
     /// The line at fault and the remedy.
     pub fn parse(&self, bytes: &[u8]) -> Result<Entries, String> {
         let columns = self.columns;
-        let (table, mut entries) = (Table::parse(bytes, columns)?, Entries::new());
+        let table = Table::parse(bytes, columns)?;
+        let mut entries = Entries::new();
+
         let position =
             |name: &&str| table.column(name)?.ok_or_else(|| format!("no column is called `{name}`: add it"));
         let positions = columns.iter().map(position).collect::<Result<Vec<_>, String>>()?;
+
         for (line, cells) in table.rows() {
-            let cell = |column: usize| match cells.get(positions[column]).filter(|it| !it.is_empty()) {
+            let cell = |column: usize| match cells.get(positions[column]).filter(|cell| !cell.is_empty()) {
                 Some(cell) if table.is_unicode || cell.is_ascii() => Ok(cell),
                 Some(_) => Err(format!("line {line}: {}", Table::NOT_UNICODE)),
                 None => {
@@ -112,11 +115,14 @@ impl Shape {
                 };
                 spelling::identifier(cell(column)?).map_err(invalid)
             };
-            let (key, names) = (cell(0)?, (1..columns.len()).map(name).collect::<Result<Vec<_>, _>>()?);
+
+            let key = cell(0)?;
+            let names = (1..columns.len()).map(name).collect::<Result<Vec<_>, _>>()?;
             if entries.insert(key.clone(), names.clone()).is_some_and(|earlier| earlier != names) {
                 return Err(format!("line {line}: {key} has other names further up: keep one line"));
             }
         }
+
         Ok(entries)
     }
 }

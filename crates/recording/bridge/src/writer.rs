@@ -96,9 +96,12 @@ impl Writer {
         if let Some(batch) = left {
             self.resume(batch).await;
         }
+
         let mut next = queue.recv().await;
         while let Some(first) = next.take() {
-            let (mut entries, mut replies, mut total) = (Vec::new(), Vec::new(), 0);
+            let mut entries = Vec::new();
+            let mut replies = Vec::new();
+            let mut total = 0;
             let waiting = std::iter::once(first).chain(std::iter::from_fn(|| queue.try_recv().ok()));
             // A sender that gave up before its rows were submitted delivers them again.
             for work in waiting.filter(|work| !work.reply.is_closed()) {
@@ -110,11 +113,13 @@ impl Writer {
                 replies.push((work.entries.len(), work.reply));
                 entries.extend(work.entries);
             }
+
             let mut outcomes = self.write(&entries).await;
             for (count, reply) in replies {
                 let own = outcomes.as_mut().map(|all| all.drain(..count).collect());
                 drop(reply.send(own.map_err(|refusal| refusal.clone())));
             }
+
             if next.is_none() {
                 next = queue.recv().await;
             }
@@ -135,6 +140,7 @@ impl Writer {
 
     async fn resume(&mut self, batch: Batch) {
         tracing::info!(records = batch.records.len(), "resending the pending submission");
+
         let entry = |(record, digest): (&record::NewRecord, _)| {
             let decoded = record::decode(&record.bytes, None).ok()?;
             let (identity, reading) = self.key.identify(decoded, &record.blind);
@@ -148,11 +154,13 @@ impl Writer {
             })
         };
         let entries: Vec<Entry> = batch.records.iter().zip(batch.digests.clone()).filter_map(entry).collect();
+
         let _turn = self.take_turn().await;
         // An import may have written its rows while the bridge was down.
         let mut outcomes = vec![Outcome::Present; entries.len()];
         let missing = Box::pin(self.missing(&entries, (0..entries.len()).collect(), &mut outcomes)).await;
-        let is_superseded = missing.is_ok_and(|it| it.len() < entries.len());
+        let is_superseded = missing.is_ok_and(|missing| missing.len() < entries.len());
+
         // These rows were never acknowledged, so their sender still has them.
         if (is_superseded || self.settle(&batch).await.is_err_and(|error| is_expired(&error)))
             && let Err(refusal) = self.write(&entries).await
@@ -165,18 +173,21 @@ impl Writer {
     /// Returns an outcome for each entry.
     async fn write(&mut self, entries: &[Entry]) -> Result<Vec<Outcome>, Refusal> {
         let _turn = self.take_turn().await?;
+
         let mut first_of = HashMap::new();
         let firsts: Vec<usize> = entries
             .iter()
             .enumerate()
             .map(|(at, entry)| *first_of.entry(&entry.identity).or_insert(at))
             .collect();
+
         let mut outcomes = vec![Outcome::Present; entries.len()];
         let mut groups = vec![(0..entries.len()).filter(|at| firsts[*at] == *at).collect::<Vec<_>>()];
         while let Some(group) = groups.pop() {
             let written = Box::pin(self.write_group(entries, group, &mut outcomes)).await;
             groups.extend(written.inspect_err(|_| self.size = None)?);
         }
+
         for (at, first) in firsts.into_iter().enumerate() {
             if matches!(outcomes[first], Outcome::Rejected(_)) {
                 outcomes[at] = outcomes[first].clone();
@@ -198,13 +209,16 @@ impl Writer {
         if missing.is_empty() {
             return Ok(Vec::new());
         }
+
         let new: Vec<&Entry> = missing.iter().map(|at| &entries[*at]).collect();
         let batch = self.batch(&new).await?;
         block_in_place(|| self.pending.write(&batch)).map_err(|error| {
             Refusal::new("state", format_args!("cannot write to the state directory: {error}"))
         })?;
+
         let settled = self.settle(&batch).await;
         self.pending.remove();
+
         let results = match settled {
             Ok(results) => results,
             // An earlier attempt may have been written, which the next lookup shows.
@@ -213,6 +227,7 @@ impl Writer {
             Err(_) if missing.len() > 1 => return Ok(vec![missing.split_off(missing.len() / 2), missing]),
             Err(error) => vec![Err(error)],
         };
+
         for (at, result) in missing.into_iter().zip(results) {
             outcomes[at] = match result {
                 Ok(Submitted { duplicate: true, .. }) => Outcome::Present,
@@ -227,12 +242,14 @@ impl Writer {
     /// Builds the batch for the entries that the ledger lacks. Quotas are charged here, because only after
     /// the lookup is it known which rows will be written, and in which order.
     async fn batch(&self, entries: &[&Entry]) -> Result<Batch, Refusal> {
-        let allowances: Vec<Allowance> = entries.iter().flat_map(|it| it.allowances.clone()).collect();
+        let allowances: Vec<Allowance> = entries.iter().flat_map(|entry| entry.allowances.clone()).collect();
         let mut quotas = Quotas::default();
         quotas.load(&self.client, &allowances, Freshness::Linearizable).await?;
+
         let mut batch = self.client.prepare_batch([])?;
         // A writer on another machine may have written some of them since the lookup.
         batch.request_id = batch.request_id.for_log_rows();
+
         for entry in entries {
             let mut prepared = entry.prepared.clone();
             if !entry.allowances.is_empty() {
@@ -245,6 +262,7 @@ impl Writer {
             batch.records.push(prepared.record);
             batch.digests.push(prepared.digest);
         }
+
         Ok(batch)
     }
 
@@ -259,6 +277,7 @@ impl Writer {
         if group.is_empty() {
             return Ok(group);
         }
+
         let size = match self.size {
             Some(size) => size,
             None => {
@@ -271,30 +290,34 @@ impl Writer {
         if self.size.is_none() {
             return Ok(group);
         }
+
         let wanted = group.iter().flat_map(|at| {
-            entries[*at].earlier_identities.iter().map(|(it, _)| it).chain([&entries[*at].identity])
+            entries[*at].earlier_identities.iter().map(|(earlier, _)| earlier).chain([&entries[*at].identity])
         });
         let found = lookup(&self.client, &self.key, wanted.collect(), size).await?;
+
         // A record that an earlier mapping wrote can match only one row. If two rows gave that record then
         // but give different records now, they are two accesses, and the second must be written.
         let mut taken: HashSet<&Identity> = group.iter().map(|at| &entries[*at].identity).collect();
         group.retain(|at| {
             let Entry { identity, earlier_identities, reading, .. } = &entries[*at];
-            let stands_for_row = |(it, is_variant): &&(Identity, bool)| {
-                found.get(it).is_some_and(|by| *is_variant || by != reading)
+            let stands_for_row = |(earlier, is_variant): &&(Identity, bool)| {
+                found.get(earlier).is_some_and(|by| *is_variant || by != reading)
             };
-            let mut earlier = earlier_identities.iter().filter(stands_for_row).map(|(it, _)| it);
+            let mut earlier = earlier_identities.iter().filter(stands_for_row).map(|(earlier, _)| earlier);
             let known = found.get_key_value(identity);
             let known = known.or_else(|| found.get_key_value(earlier.find(|former| taken.insert(*former))?));
+
             // A record that was written before the mapping had tags stays untagged, and its row counts as
             // present.
-            if known
-                .is_some_and(|(it, by)| (it.is_tagged() || by == reading) && it.lacks_persons_of(identity))
-            {
+            if known.is_some_and(|(recorded, by)| {
+                (recorded.is_tagged() || by == reading) && recorded.lacks_persons_of(identity)
+            }) {
                 outcomes[*at] = other_persons();
             }
             known.is_none()
         });
+
         Ok(group)
     }
 
@@ -310,6 +333,7 @@ impl Writer {
                     if is_bad_record(&error) {
                         return Err(error);
                     }
+
                     tokio::time::sleep(RETRY_INTERVAL).await;
                     if is_expired(&error) {
                         return Err(error);
@@ -322,8 +346,9 @@ impl Writer {
     async fn submit(&mut self, batch: &Batch) -> Result<Vec<Result<Submitted, Error>>, Error> {
         let results = self.client.submit_batch(batch, Level::Cosigned).await?;
         let written = || results.iter().flatten();
-        let end = written().filter_map(|it| it.place).map(|place| TreeSize(place.leaf.0 + 1)).max();
-        if written().any(|it| it.level != Level::Cosigned) {
+        let end =
+            written().filter_map(|submitted| submitted.place).map(|place| TreeSize(place.leaf.0 + 1)).max();
+        if written().any(|submitted| submitted.level != Level::Cosigned) {
             self.client.checkpoint(end).await?;
         }
         self.size = self.size.map(|size| size.max(end.unwrap_or(size)));

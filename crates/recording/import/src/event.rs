@@ -36,8 +36,9 @@ impl Identity {
     /// Whether `other` has a person that this record of the event lacks.
     #[must_use]
     pub fn lacks_persons_of(&self, other: &Self) -> bool {
-        let has = |tag: &[u8]| self.tags.iter().any(|it| it == tag);
-        let had = |tag: &[u8]| other.earlier_tags.iter().any(|(it, earlier)| it == tag && has(earlier));
+        let has = |tag: &[u8]| self.tags.iter().any(|own| own == tag);
+        let had =
+            |tag: &[u8]| other.earlier_tags.iter().any(|(current, earlier)| current == tag && has(earlier));
         other.tags.iter().any(|tag| !has(tag) && !had(tag))
     }
 }
@@ -92,17 +93,21 @@ impl ImportKey {
     pub fn event_of(&self, row: Row, reading: Reading) -> io::Result<Event> {
         let Row { mut record, refused_id, formers, earlier_tags, .. } = row;
         refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));
+
         let has_id = event::has_id(&mut record);
         if let Some(exchange) = event::exchange(&mut record).filter(|_| !has_id) {
             *exchange = format!("{GENERATED}{}", letters(&crate::random::<16>()?));
         }
+
         let former = |Former { mut record, refused_id, is_variant }| {
             refused_id.iter().for_each(|id| self.withhold_exchange(&mut record, id));
             event::has_id(&mut record).then(|| (self.identity(&mut record).0, is_variant))
         };
         let (mut identity, cited) = self.identity(&mut record);
         identity.earlier_tags = earlier_tags;
-        let formers = formers.into_iter().filter_map(former).filter(|(it, _)| *it != identity).collect();
+        let formers =
+            formers.into_iter().filter_map(former).filter(|(former, _)| *former != identity).collect();
+
         Ok(Event { record, blind: Origin::with_id(reading.0).blind(self, &cited), identity, formers, has_id })
     }
 

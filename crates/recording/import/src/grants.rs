@@ -46,10 +46,13 @@ pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Erro
 pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) -> Result<(), ImportError> {
     let filter = Some(RecordFilter { kinds: kind_numbers(), ..RecordFilter::default() });
     let records = client.list(ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() });
-    let (mut records, mut list) = (Box::pin(records), GrantList::default());
+    let mut records = Box::pin(records);
+
+    let mut list = GrantList::default();
     while let Some(found) = records.try_next().await? {
         list.add(found, owners, import.submitter);
     }
+
     admit(client, owners, &mut list, import).await?;
     if import.grants.is_empty() && import.unlisted_grantors.is_empty() && import.ownerless_grants.is_empty() {
         let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
@@ -108,23 +111,28 @@ async fn admit(
     list: &mut GrantList,
     import: &mut Import,
 ) -> Result<(), Error> {
-    let (bureau, lacks_changes) = (import.submitter, list.lacks_changes);
+    let bureau = import.submitter;
+    let lacks_changes = list.lacks_changes;
+
     // Whether a grant's state is known to be readable without asking a member. The second and third
     // conditions save an auditor one request for each grant in the ledger.
-    let is_known = |it: &Listed| {
-        it.owner == bureau
-            || owners.owner(&it.grantee) == Some(bureau)
-            || !lacks_changes && it.submitter != bureau
+    let is_known = |listed: &Listed| {
+        listed.owner == bureau
+            || owners.owner(&listed.grantee) == Some(bureau)
+            || !lacks_changes && listed.submitter != bureau
     };
-    let unknown = list.grants.iter().filter(|(_, it)| it.is_readable.is_none() && !is_known(it));
+
+    let unknown = list.grants.iter().filter(|(_, listed)| listed.is_readable.is_none() && !is_known(listed));
     let unknown: Vec<LeafIndex> = unknown.map(|(leaf, _)| *leaf).collect();
     let asked = stream::iter(unknown)
         .map(|leaf| async move { Ok::<_, Error>((leaf, can_read_state(client, leaf).await?)) });
     for (leaf, is_readable) in asked.buffered(CONCURRENT_REQUESTS).try_collect::<Vec<_>>().await? {
-        list.grants.entry(leaf).and_modify(|it| it.is_readable = Some(is_readable));
+        list.grants.entry(leaf).and_modify(|listed| listed.is_readable = Some(is_readable));
     }
+
     import.ownerless_grants.clone_from(&list.ownerless);
     import.unlisted_grantors = list.unlisted.iter().flat_map(|bureau| owners.entries_of(*bureau)).collect();
+
     for listed @ Listed { submitter, owner, grantor, grantee, .. } in list.grants.values() {
         let grant = match listed.grant.clone() {
             grant if *owner == bureau => grant,
@@ -134,6 +142,7 @@ async fn admit(
                 is_readable: is_known(listed) || listed.is_readable == Some(true),
             }),
         };
+
         let names_of = |name: &String| {
             if import.rules >= RulesVersion::PARTIES {
                 owners.names_of(name).to_vec()
@@ -141,11 +150,13 @@ async fn admit(
                 vec![name.clone()]
             }
         };
+
         let mut by_name = BTreeMap::new();
         for names in grant.processors().map(names_of) {
             by_name.extend(names.iter().map(|name| (name.clone(), grant.for_processor(&names))));
         }
         by_name.extend(names_of(grantee).into_iter().map(|name| (name, grant.clone())));
+
         for (name, grant) in by_name {
             import.grants.entry(name).or_default().push(grant);
         }

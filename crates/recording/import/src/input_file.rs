@@ -35,16 +35,19 @@ impl InputFile {
     pub(crate) fn open(&self, job: &Job, problems: &Mutex<Problems>) -> Result<Rows, ImportError> {
         let path = self.path.as_path();
         let rows = Rows::open(path, &job.mapping, job.import.clone())?.growing(!job.complete);
+
         let is_rejects = |rejects: &PathBuf| identity(rejects) == identity(path);
         if !rows.is_rejects_file() && job.rejects.as_ref().is_some_and(is_rejects) {
             let what = "--rejects would overwrite this log: choose another file";
             return Err(ImportError::Unusable(format!("{}: {what}", path.display())));
         }
+
         if self.was_replaced() {
             let what = "the file was rotated or rewritten after the import began; import it again, together with \
                  the rotated file";
             problems.lock().bad_file(format_args!("{}: {what}", path.display()))?;
         }
+
         Ok(rows)
     }
 

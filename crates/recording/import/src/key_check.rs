@@ -110,9 +110,11 @@ pub async fn check_licence_key(
     if key_file.exists() {
         return Ok(());
     }
+
     let kinds = vec![Kind::LicenceIssued.number().into()];
     let filter = Some(RecordFilter { submitter: Some(bureau.0), kinds, ..RecordFilter::default() });
     let mut issues = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
+
     // A concurrent first import may have created the key meanwhile.
     let Some(found) = issues.try_next().await?.filter(|_| !key_file.exists()) else { return Ok(()) };
     Err(ImportError::Unusable(format!(
@@ -159,14 +161,19 @@ async fn written_by_others(
     let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
     let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
     let mut records = std::pin::pin!(client.list(options));
-    let (mut own_streams, mut last, mut count) = (None::<HashSet<String>>, None, 0);
+
+    let mut own_streams = None::<HashSet<String>>;
+    let mut last = None;
+    let mut count = 0;
     while let Some(found) = records.try_next().await? {
         count += 1;
         observer.progress(Progress::Reading(count));
+
         let Some(mut record) = found.record else { continue };
         let Some(stream) = record.stream.take().filter(|stream| is_import_stream(&stream.id)) else {
             continue;
         };
+
         if own_streams.is_none() {
             // Read this late: a concurrent first import may have created the key and written this record.
             own_streams =
@@ -175,10 +182,12 @@ async fn written_by_others(
         if own_streams.as_ref().is_some_and(|streams| streams.contains(&stream.id)) {
             return Ok(None);
         }
+
         if needs_key(&mut record) {
             last = Some(found.leaf);
         }
     }
+
     Ok(last)
 }
 

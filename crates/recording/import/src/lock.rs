@@ -28,6 +28,7 @@ impl ImportLock {
     pub(crate) async fn for_import(dir: &Path, observer: &dyn Observer) -> io::Result<Self> {
         let locking = || format!("lock {}", dir.join(FILE).display());
         let file = Self::open(dir).during(locking)?;
+
         match file.try_lock() {
             Ok(()) => {}
             Err(TryLockError::WouldBlock) => {
@@ -38,6 +39,7 @@ impl ImportLock {
             }
             Err(TryLockError::Error(error)) => return Err(error).during(locking),
         }
+
         // This sets the time for `last_import`. Another user's file may be read-only.
         drop(file.set_len(0));
         Ok(Self(file))
@@ -48,7 +50,9 @@ impl ImportLock {
     /// # Errors
     /// If the file cannot be opened or locked.
     pub async fn for_bridge(dir: &Path, observer: &dyn Observer) -> io::Result<Self> {
-        let (file, mut has_waited) = (Self::open(dir)?, false);
+        let file = Self::open(dir)?;
+        let mut has_waited = false;
+
         loop {
             match file.try_lock_shared() {
                 Ok(()) => return Ok(Self(file)),
@@ -65,6 +69,6 @@ impl ImportLock {
     /// When the last import began.
     #[must_use]
     pub fn last_import(&self) -> Option<SystemTime> {
-        self.0.metadata().and_then(|it| it.modified()).ok()
+        self.0.metadata().and_then(|metadata| metadata.modified()).ok()
     }
 }

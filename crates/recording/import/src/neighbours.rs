@@ -115,8 +115,10 @@ impl Neighbours {
         if held.rows.is_empty() {
             return Vec::new();
         }
+
         let is_among_copied = self.follows_copied || self.held.is_copied();
         self.follows_copied = is_among_copied && held.is_copied();
+
         // If the ledger has later rows of this log, the log is not new.
         let is_first = !std::mem::replace(&mut self.has_begun, true) && !self.held.has(Presence::Known);
         let judged = match self.file_kind {
@@ -129,6 +131,7 @@ impl Neighbours {
             }
             FileKind::Log | FileKind::Branch | FileKind::Rejects => Presence::Ambiguous,
         };
+
         for row in held.rows.iter_mut().filter(|row| row.presence == Presence::Ambiguous) {
             row.presence = judged;
         }

@@ -31,7 +31,8 @@ impl Origin {
 
     /// The record's blind: as hard to guess as a random one, and the same in every import of the file.
     pub(crate) fn blind(self, key: &ImportKey, event: &Name) -> Blind {
-        let (plain, pad) = (join(self.before, self.row), key.name(b"blind", event));
+        let plain = join(self.before, self.row);
+        let pad = key.name(b"blind", event);
         Blind(from_fn(|at| plain[at] ^ pad[at]))
     }
 

@@ -94,12 +94,14 @@ impl Problems {
         row: Option<&RowText>,
     ) -> io::Result<()> {
         let (Some(rejects), Some(row)) = (&self.rejects, row) else { return Ok(()) };
+
         let place = Suite::Blake3.hash(&[position_line]).0;
         if !position_line.is_empty()
             && self.positions.set_once(&std::array::from_fn(|at| place[at]), [1])?.is_some()
         {
             return Ok(());
         }
+
         let writing = row.writing;
         let first = preamble(writing, source.is_container_log, &source.header);
         let is_match = |(kept, begun, _): &(Writing, Vec<u8>, Draft)| *kept == writing && *begun == first;
@@ -111,6 +113,7 @@ impl Problems {
                 self.drafts.len() - 1
             }
         };
+
         let end: &[u8] = if position_line.is_empty() { b"" } else { b"\n" };
         let draft = &mut self.drafts[position].2;
         let written = draft.write_all(&[position_line, end].concat());
@@ -159,13 +162,16 @@ impl Problems {
         if !is_written {
             self.retried.clear();
         }
+
         let Some(rejects) = &self.rejects else { return Ok(()) };
         let writing = || format!("write {}", rejects.display());
+
         if self.drafts.is_empty() && identity(rejects).is_none_or(|found| self.retried.contains(&found)) {
             let first = preamble(Writing::Utf8, false, b"");
             let draft = begin(rejects, &first)?;
             self.drafts.push((Writing::Utf8, first, draft));
         }
+
         for (_, _, mut file) in std::mem::take(&mut self.drafts) {
             if let Draft::Temporary(draft, place) = &mut file {
                 let wanted = place.clone();
@@ -175,6 +181,7 @@ impl Problems {
                     }
                     *place = numbered(&wanted, number);
                 }
+
                 if *place != wanted {
                     let (place, wanted) = (place.display(), wanted.display());
                     self.report(format_args!(
@@ -182,6 +189,7 @@ impl Problems {
                     ))?;
                 }
             }
+
             file.finish().during(writing)?;
         }
         Ok(())
@@ -210,10 +218,12 @@ pub fn check_rejects(rejects: &Path) -> Result<(), ImportError> {
             rejects.display()
         )));
     }
+
     let dir = rejects.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if dir.is_dir() {
         return Ok(());
     }
+
     let (rejects, dir) = (rejects.display(), dir.display());
     Err(ImportError::Unusable(format!(
         "--rejects {rejects}: the directory {dir} does not exist; create it, or choose another file"

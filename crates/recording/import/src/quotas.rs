@@ -30,8 +30,9 @@ impl Quotas {
         allowances: &[Allowance],
         freshness: Freshness,
     ) -> Result<(), Error> {
-        let leaves = allowances.iter().map(|it| it.leaf);
+        let leaves = allowances.iter().map(|allowance| allowance.leaf);
         let unknown: BTreeSet<LeafIndex> = leaves.filter(|leaf| !self.used.contains_key(leaf)).collect();
+
         let read = |leaf| async move {
             match client.authorisation(leaf, freshness).await {
                 Ok(state) => Ok((leaf, [state.provider_rows, state.consumer_rows])),
@@ -41,6 +42,7 @@ impl Quotas {
                 Err(error) => Err(error),
             }
         };
+
         let counts: Vec<_> =
             stream::iter(unknown).map(read).buffered(CONCURRENT_REQUESTS).try_collect().await?;
         self.used.extend(counts);
@@ -59,7 +61,8 @@ impl Quotas {
             self.used.get(&allowance.leaf).map_or(0, |used| used[side]).saturating_add(allowance.taken_rows)
         };
 
-        let position = allowances.iter().position(|it| total(it) <= it.rows).unwrap_or(0);
+        let position =
+            allowances.iter().position(|allowance| total(allowance) <= allowance.rows).unwrap_or(0);
         let (Some(chosen), Some(citation)) = (allowances.get(position), event::citation(record)) else {
             return false;
         };

@@ -62,7 +62,8 @@ pub(crate) struct Source {
 
 impl Source {
     pub(crate) fn new(file: &Path, rows: &Rows) -> Arc<Self> {
-        let (header, is_container_log) = (rows.header().to_vec(), rows.is_container_log());
+        let header = rows.header().to_vec();
+        let is_container_log = rows.is_container_log();
         Arc::new(Self { file: file.to_owned(), header, is_container_log })
     }
 }
@@ -110,7 +111,10 @@ impl Counts {
 /// Returns an error message if a file has lines but no row, which is probably a mistake in the mapping.
 #[must_use]
 pub fn no_rows_message(file: &Path, rows: &Rows) -> Option<String> {
-    let (file, without_selector, remarks) = (file.display(), rows.without_selector(), rows.remarks());
+    let file = file.display();
+    let without_selector = rows.without_selector();
+    let remarks = rows.remarks();
+
     if !rows.lacks_rows() {
         return None;
     }
@@ -120,6 +124,7 @@ pub fn no_rows_message(file: &Path, rows: &Rows) -> Option<String> {
              mapping's `only` names: correct `only`, or set `remark` to match lines that are not rows"
         ));
     }
+
     Some(format!(
         "{file}: no rows found; {remarks} container log lines are on another stream, or on stderr and do \
          not match the mapping: check that this is the right log, and the mapping's `format`, `row` and \
@@ -175,7 +180,8 @@ impl Reader {
     }
 
     fn rows(&mut self, rows: &mut Rows, path: &Path) -> Result<Result<(), Stopped>, ImportError> {
-        let (source, is_rejects_file) = (Source::new(path, rows), rows.is_rejects_file());
+        let source = Source::new(path, rows);
+        let is_rejects_file = rows.is_rejects_file();
         // A pipe's next row may not arrive for hours.
         let is_live = !std::fs::metadata(path).is_ok_and(|metadata| metadata.is_file());
         if is_rejects_file {
@@ -189,6 +195,7 @@ impl Reader {
             if self.counts.rows.is_multiple_of(1_000) {
                 self.report_progress(rows.bytes_read());
             }
+
             match row {
                 Ok(mut row) => {
                     block_on(self.recogniser.history.cover_row(&mut row))?;
@@ -206,6 +213,7 @@ impl Reader {
                             break;
                         }
                     }
+
                     let text = self.text(rows)?;
                     self.recogniser.add_row(row, rows.digest(), text, rows.position_line())?;
                 }
@@ -224,6 +232,7 @@ impl Reader {
                     return Err(error.into());
                 }
             }
+
             if let Err(stopped) = self.send(&source)? {
                 return Ok(Err(stopped));
             }
@@ -316,7 +325,8 @@ impl Reader {
         while let Some(mut found) = self.recogniser.next_decided()? {
             match (found.presence, self.job.equal_rows) {
                 _ if found.has_other_persons => {
-                    let (file, fault) = (source.file.display().to_string(), RowFault::OtherPersons);
+                    let file = source.file.display().to_string();
+                    let fault = RowFault::OtherPersons;
                     self.unwritable(&RowError { file, at: found.at, field: None, fault }, &found, source)?;
                     continue;
                 }
@@ -353,19 +363,23 @@ impl Reader {
                     continue;
                 }
             }
+
             if let Some(error) = &found.unwritable {
                 self.unwritable(error, &found, source)?;
                 continue;
             }
+
             if !found.allowances.is_empty() {
                 block_on(self.quotas.load(&self.client, &found.allowances, Freshness::Linearizable))?;
                 if self.quotas.charge(&mut found.record, &found.allowances) {
                     self.recogniser.rename(&mut found);
                 }
             }
+
             let blind = self.recogniser.assign_position(&mut found)?;
             let Found { record, at, text, origin, .. } = found;
             let prepared = self.client.prepare_with(*record, blind)?;
+
             let sent = Sent {
                 source: Arc::clone(source),
                 at,
@@ -374,6 +388,7 @@ impl Reader {
             };
             self.batch_bytes += prepared.record.bytes.len();
             self.batch.push(prepared);
+
             let is_stopped =
                 self.sent.send(sent).is_err() || self.batch_bytes >= BATCH_BYTES && self.flush().is_err();
             if is_stopped {

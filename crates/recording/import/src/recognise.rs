@@ -227,19 +227,20 @@ impl Recogniser {
             row;
         let mut record = Box::new(record);
         let (event, cited) = self.key.event(&mut record);
+
         if self.stream.is_empty() {
             self.stream = self.key.stream(&event);
         }
         self.first_record.get_or_insert(digest);
         let has_id = event::has_id(&mut record);
         self.has_ids |= has_id;
-        let presence = Presence::Absent;
-        let is_from_other_file = false;
+
         let mut is_known_by_id = has_id && (self.has(&event)? || self.taken_over.contains(&event));
         if is_known_by_id {
             self.stands_for(&event, &event, false)?;
         }
         let mut has_other_persons = is_known_by_id && self.lacks_persons(&event, &record, &earlier_tags)?;
+
         let mut earlier_events = Vec::new();
         for mut former in earlier {
             let (name, cited) = self.key.event(&mut former.record);
@@ -255,6 +256,7 @@ impl Recogniser {
                 earlier_events.push((name, cited));
             }
         }
+
         let mut found = Found {
             record,
             at,
@@ -263,14 +265,15 @@ impl Recogniser {
             unwritable,
             allowances,
             has_other_persons,
-            presence,
-            is_from_other_file,
+            presence: Presence::Absent,
+            is_from_other_file: false,
             event,
             cited,
             earlier_events,
             digest,
             origin,
         };
+
         if found.earlier_events.is_empty() && (has_id || is_known_by_id) {
             found.presence = if is_known_by_id { Presence::Known } else { Presence::Absent };
             self.decided.push_back(found);
@@ -296,7 +299,7 @@ impl Recogniser {
         let names = self.key.persons(event, record);
         let mut known = names.iter().map(|name| self.has_marker(name)).collect::<io::Result<Vec<_>>>()?;
         for (is_known, tag) in known.iter_mut().skip(1).zip(event::subject_tags(record)) {
-            for (_, earlier) in earlier.iter().filter(|(it, _)| it == tag) {
+            for (_, earlier) in earlier.iter().filter(|(current, _)| current == tag) {
                 *is_known |= self.has_marker(&self.key.person(event, earlier))?;
             }
         }
@@ -341,6 +344,7 @@ impl Recogniser {
     /// Identifies the log, so that its first rows can be judged.
     fn identify_log(&mut self) -> io::Result<()> {
         let Some(first) = self.first.take() else { return Ok(()) };
+
         let mut shared = 0;
         while let Some(next) = self.divergence(&first)? {
             self.branch = self.key.name(b"branch", &[&self.branch[..], &first[next].digest.0].concat());
@@ -348,6 +352,7 @@ impl Recogniser {
             shared = next;
         }
         self.neighbours = Neighbours::new(self.file_kind, shared);
+
         let mut before = BEGINNING;
         for found in first {
             let row = self.fingerprint(&found.digest);
@@ -383,25 +388,30 @@ impl Recogniser {
         let origin = Origin { before, row: self.fingerprint(&found.digest) };
         let origin = *found.origin.get_or_insert(origin);
         let name = written(origin.row, &found.event);
+
         let (position, is_present) = if origin.was_corrected() {
             (origin.corrected_name(), self.has_marker(&origin.corrected_name())?)
         } else {
             (name, self.has(&name)?)
         };
         found.is_from_other_file = ![0, self.file].contains(&self.written.get(&name)?[0]);
+
         // The row may be in the rejects files of two imports, concatenated or imported together.
         let is_repeated = is_from_rejects && self.rejects_seen.set_once(&position, [1])?.is_some();
         if is_repeated {
             // The ledger may still refuse the first copy, so store nothing about this position.
             found.origin = None;
         }
+
         // The same row may have been corrected for a log and for an export of it.
         let source = std::array::from_fn(|half| u32::from_be_bytes(origin.before.as_chunks().0[half]));
         let is_from_other_file = origin.was_corrected()
             && self.corrected.set_once(&found.event, source)?.is_some_and(|first| first != source);
+
         let [count, file, nth] = self.met(&found.event)?;
         let nth = if file == self.file { nth + 1 } else { 1 };
         self.met.set(&found.event, [count, self.file, nth])?;
+
         // If the event is not in the ledger, no file's row can be.
         let is_known = count > 0;
         // If a rejects file has the row twice, the ledger may have both.
@@ -415,6 +425,7 @@ impl Recogniser {
         } else {
             Presence::Absent
         };
+
         found.presence = presence;
         for former in std::mem::take(&mut found.earlier_events) {
             found.presence = found.presence.max(self.former_presence(former, origin)?);
@@ -436,6 +447,7 @@ impl Recogniser {
         let [_, file, nth] = self.met.get(&counted)?;
         let nth = if file == self.file { nth + 1 } else { 1 };
         self.met.set(&counted, [0, self.file, nth])?;
+
         Ok(if self.has(&written(origin.row, event))? {
             Presence::Known
         } else if self.was_declared_same(origin, names)? {
@@ -532,6 +544,7 @@ impl Recogniser {
     /// Ends the import, and compares the rows that it wrote with what [`History::read_back`] found.
     pub(crate) fn end_import(&mut self) -> io::Result<ReadBack> {
         self.same_rows.finish()?;
+
         let mut found = ReadBack::default();
         self.written.each(|name, _| {
             let [count] = self.history.get(name)?;
@@ -540,6 +553,7 @@ impl Recogniser {
             found.written_twice += u64::from(count > 1);
             Ok(())
         })?;
+
         self.met.each(|event, [expected, ..]| {
             let [count] = self.history.get(event)?;
             found.written_twice += u64::from(count.saturating_sub(expected));

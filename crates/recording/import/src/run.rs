@@ -63,13 +63,16 @@ pub async fn run(
     if job.mapping.is_for_licences() {
         return Box::pin(licences::run(client, (job, files), (key, dir), observer)).await;
     }
+
     let history =
         Box::pin(History::open(client, &job, (key.clone(), dir), wanted, Arc::clone(&observer))).await?;
     let taken_over = taken_over::read(client, &job, owners, &key).await?;
 
     let making = || format!("create files in {}", dir.display());
     let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).during(making)?;
-    let (problems, strict) = (Arc::new(Mutex::new(problems)), job.strict);
+    let problems = Arc::new(Mutex::new(problems));
+    let strict = job.strict;
+
     let (records, prepared) = mpsc::channel(READ_AHEAD_BATCHES);
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
@@ -88,17 +91,21 @@ pub async fn run(
         quotas: Quotas::default(),
         counts: Counts::default(),
     };
+
     let reading = on_thread("the row reader", move || reader.read(&files));
     let written = write(client, prepared, sent_rows, strict, &problems).await;
     let (counts, mut recogniser) = reading.await?;
+
     let problems = Arc::into_inner(problems)
         .ok_or_else(|| ImportError::unexpected("the row reader is still running"))?;
     let mut problems = problems.into_inner();
+
     // If the import ended early, leave the rejects file unchanged, because it may be the input.
     let mut written = written?;
     let found = read_back(&mut recogniser, &problems).await;
     // The rows of an imported rejects file may be in no other file.
     let finished = problems.finish(matches!(found, Ok(ReadBack { missing: 0, .. })));
+
     let ReadBack { missing, written_twice } = found?;
     written.subtract_missing(missing, &mut problems)?;
     finished?;
@@ -137,12 +144,14 @@ async fn write(
     // Another import may write the same rows. All outcomes are read back together at the end.
     let options = StreamOptions { wait_for: Level::Committed, skip_refused: !strict, leave_unplaced: true };
     let mut responses = std::pin::pin!(client.submit_stream(prepared.flat_map(stream::iter), options));
+
     let mut written = Written::default();
     while let Some(response) = responses.next().await {
         let Answered { result, .. } = response.map_err(ImportError::stopped)?;
         let Sent { source, at, text, position_line } = sent
             .try_recv()
             .map_err(|_| ImportError::unexpected("received a result without a matching row"))?;
+
         let why = match result {
             Ok(submitted) => {
                 written.count(&submitted);
@@ -156,6 +165,7 @@ async fn write(
             }
             Err(error) => format!("{error}; {}", error.advice()),
         };
+
         let mut problems = problems.lock();
         problems.refused += 1;
         problems.report(format_args!("{}: {at}: {why}", source.file.display()))?;
@@ -196,6 +206,7 @@ impl Written {
                 "the ledger acknowledged {lost} rows that it does not list: notify the operators"
             )));
         }
+
         if lost > 0 {
             self.duplicates -= lost;
             problems.refused += lost;

@@ -20,6 +20,7 @@ impl SameRows {
     pub(crate) fn open(dir: &Path) -> io::Result<Self> {
         let file = state_dir::open_log(&dir.join("import.answers"))?;
         let mut same = Tally::temporary(dir)?;
+
         let mut name = Name::default();
         let names = file.metadata()?.len() / name.len() as u64;
         let mut reader = BufReader::new(&file);
@@ -27,6 +28,7 @@ impl SameRows {
             reader.read_exact(&mut name)?;
             same.set(&name, [1])?;
         }
+
         // A crash may have left a part of a name.
         file.set_len(names * name.len() as u64)?;
         Ok(Self { file: BufWriter::new(file), same })

@@ -40,11 +40,13 @@ impl Spool {
         if text.len() <= SHORT_BYTES_MAX {
             return Ok(Text::Short(text.to_vec()));
         }
+
         let (file, start) = match self.open.take() {
             Some(open) if !self.long_texts.is_multiple_of(FILE_TEXTS) => open,
             _ => (Arc::new(tempfile::tempfile_in(&self.dir)?), 0),
         };
         file.write_all_at(text, start)?;
+
         let end = start + text.len() as u64;
         self.open = Some((Arc::clone(&file), end));
         self.long_texts += 1;

@@ -21,13 +21,16 @@ pub(crate) async fn read(
     owners: &Owners,
     key: &ImportKey,
 ) -> Result<HashSet<Name>, Error> {
-    let (mut events, bureau) = (HashSet::new(), job.import.submitter);
+    let mut events = HashSet::new();
+    let bureau = job.import.submitter;
     if !job.mapping.is_register() {
         return Ok(events);
     }
+
     let filter = RecordFilter { kinds: vec![job.mapping.kind().number().into()], ..RecordFilter::default() };
     let options = ListOptions { filter: Some(filter), page_size: Some(PAGE_SIZE), ..ListOptions::default() };
     let mut records = std::pin::pin!(client.list(options));
+
     while let Some(found) = records.try_next().await? {
         let Some(mut record) = found.record.filter(|_| found.stub.submitter != bureau) else { continue };
         let name = match &record.body {

@@ -186,10 +186,12 @@ impl<const N: usize> Tally<N> {
         if let Some(numbers) = self.pending.get(name) {
             return Ok(*numbers);
         }
+
         let (word, bit) = filter_bit(name, self.filter.len());
         if self.filter[word] & bit == 0 {
             return Ok([0; N]);
         }
+
         let (held, page) = &mut *self.last.borrow_mut();
         let mut number = self.page_of(name);
         loop {
@@ -237,14 +239,18 @@ impl<const N: usize> Tally<N> {
         if self.pending.is_empty() {
             return Ok(());
         }
+
         self.last.get_mut().0 = None;
         let mut pending: Vec<_> = self.pending.drain().collect();
         pending.sort_unstable_by_key(|(name, _)| position(name));
+
         let needed = self.used + pending.len() as u64;
         if needed > self.capacity() {
             self.grow(needed)?;
         }
-        let (mut page, mut number) = ([0; PAGE_BYTES], None);
+
+        let mut page = [0; PAGE_BYTES];
+        let mut number = None;
         for (name, numbers) in pending {
             let mut wanted = self.page_of(&name);
             let (at, before) = loop {
@@ -263,9 +269,11 @@ impl<const N: usize> Tally<N> {
                     None => wanted = (wanted + 1) % self.pages,
                 }
             };
+
             let (slot_name, slot_numbers) = page[at..at + Self::SLOT_BYTES].split_at_mut(NAME_BYTES);
             slot_name.copy_from_slice(&name);
             slot_numbers.copy_from_slice(numbers.map(u32::to_be_bytes).as_flattened());
+
             let (word, bit) = filter_bit(&name, self.filter.len());
             self.filter[word] |= bit;
             self.used += u64::from(before == [0; N]);
@@ -274,6 +282,7 @@ impl<const N: usize> Tally<N> {
                 self.sum = self.sum.wrapping_add(change);
             }
         }
+
         number.map_or(Ok(()), |number| self.file.write_all_at(&page, page_offset(number)))
     }
 
@@ -287,6 +296,7 @@ impl<const N: usize> Tally<N> {
         while pages * Self::PAGE_SLOTS / 4 * 3 < needed {
             pages *= 2;
         }
+
         let mut larger = Self::with_pages(self.path.clone(), &self.dir, pages)?;
         self.each(|name, numbers| larger.set(name, numbers))?;
         larger.write()?;

@@ -86,15 +86,18 @@ impl Checked {
         let value = |wanted: &str| pairs.iter().find(|(key, _)| *key == wanted).map(|(_, value)| *value);
         let number = |key| value(key).map(str::parse::<u64>).transpose().ok();
 
-        let decision = Decision::ALL.into_iter().find(|it| Some(it.name()) == value("decision"))?;
+        let decision =
+            Decision::ALL.into_iter().find(|decision| Some(decision.name()) == value("decision"))?;
         let reason = value("reason").unwrap_or_default();
         let is_plain = reason.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'+');
+
         let time = match (number("from")?, number("until")?) {
             (Some(from_ms), Some(until_ms)) => Some(span(from_ms, until_ms)?),
             (None, None) => None,
             _ => return None,
         };
         let grant = number("grant")?.map(LeafIndex);
+
         (is_plain && reason.len() <= REASON_BYTES_MAX).then(|| Self {
             decision,
             reason: reason.to_owned(),
@@ -174,7 +177,7 @@ mod tests {
             text in "(decision=(allow|deny|.)&)?((reason|grant|from|until)=([0-9]{0,21}|.{0,3})&?){0,4}",
         ) {
             let checked = Checked::parse(&text);
-            prop_assert_eq!(checked.as_ref().and_then(|it| Checked::parse(&it.to_string())), checked);
+            prop_assert_eq!(checked.as_ref().and_then(|parsed| Checked::parse(&parsed.to_string())), checked);
         }
     }
 }

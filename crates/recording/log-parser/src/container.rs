@@ -76,6 +76,7 @@ pub(crate) fn unwrap_line(line: &[u8], has_log_field: bool) -> Option<Part<'_>> 
 pub(crate) fn kubernetes(line: &[u8]) -> Option<Part<'_>> {
     let mut words = line.splitn(4, |byte| *byte == b' ');
     let (time, stream, tag) = (words.next()?, words.next()?, words.next()?);
+
     let stream = match stream {
         b"stdout" => Stream::Stdout,
         b"stderr" => Stream::Stderr,
@@ -86,6 +87,7 @@ pub(crate) fn kubernetes(line: &[u8]) -> Option<Part<'_>> {
         b"F" => false,
         _ => return None,
     };
+
     is_time(time).then_some(Part { stream, continues, text: words.next().unwrap_or_default().into() })
 }
 

@@ -66,6 +66,7 @@ impl CsvParser {
         let mut builder = ReaderBuilder::new();
         let reader =
             builder.delimiter(separator).terminator(end).quoting(quotes.is_some()).escape(escape).build();
+
         let quotes = quotes.unwrap_or_default();
         Self {
             separator,
@@ -95,7 +96,10 @@ impl CsvParser {
     /// Removes the spaces before opening quotes, or the reader would treat those quotes as text.
     fn without_spaces<'a>(&mut self, text: &'a [u8]) -> Cow<'a, [u8]> {
         let Some(at) = &mut self.at else { return text.into() };
-        let (mut kept, mut from, mut spaces) = (Vec::new(), 0, 0);
+
+        let mut kept = Vec::new();
+        let mut from = 0;
+        let mut spaces = 0;
         for (position, byte) in text.iter().enumerate() {
             if *byte == b'"' && spaces > 0 {
                 kept.extend_from_slice(&text[from..position - spaces]);
@@ -104,6 +108,7 @@ impl CsvParser {
             spaces = if *at == QuoteState::Start && *byte == b' ' { spaces + 1 } else { 0 };
             *at = self.quotes.step(*at, *byte, *byte == self.separator || is_line_end(*byte));
         }
+
         self.has_spaced_quote |= from > 0;
         if from == 0 { text.into() } else { [&kept, &text[from..]].concat().into() }
     }
@@ -112,6 +117,7 @@ impl CsvParser {
     pub(crate) fn feed(&mut self, line: &[u8]) -> bool {
         let mut line = &*self.without_spaces(line);
         let has_return = !self.cr_ends_row && line.ends_with(b"\r\n");
+
         loop {
             self.output.resize(self.bytes + line.len() + 1, 0);
             let (result, read, wrote, ended) =
@@ -119,6 +125,7 @@ impl CsvParser {
             line = &line[read..];
             self.bytes += wrote;
             self.columns += ended;
+
             match result {
                 ReadRecordResult::Record => {
                     // Only the line feed ends the row, so remove the carriage return from the last cell.
@@ -139,6 +146,7 @@ impl CsvParser {
         let mut piece = &*self.without_spaces(piece);
         (self.bytes, self.columns) = (0, 0);
         self.output.resize(piece.len() + 1, 0);
+
         // The reader treats an empty piece as the end of the file.
         while !piece.is_empty() {
             let (result, read, ..) = self.reader.read_record(piece, &mut self.output, &mut self.ends);

@@ -35,15 +35,18 @@ impl Envelope {
             // Rows keep their bytes, so the structure is read from a copy of the same length in ASCII.
             _ => {
                 let mut decoder = encoding.new_decoder_without_bom_handling();
-                let mask = |byte: &u8| Some(sign(&mut decoder, *byte)).filter(|it| *it != 0).unwrap_or(b'?');
+                let mask =
+                    |byte: &u8| Some(sign(&mut decoder, *byte)).filter(|ascii| *ascii != 0).unwrap_or(b'?');
                 masked = text.iter().map(mask).map(char::from).collect::<String>();
                 &masked
             }
         };
+
         // Most objects are rows, so avoid parsing them twice.
         if !json.contains(&format!("\"{}", path.split('.').next()?)) {
             return None;
         }
+
         let range = |row: &str| {
             let start = row.as_ptr().addr() - json.as_ptr().addr();
             start..start + row.len()
@@ -71,6 +74,7 @@ pub fn rows_at<'a>(json: &'a str, path: &str) -> Option<Vec<&'a str>> {
         let (value, rest) = member(json, path)?;
         return rows_at(value, rest);
     }
+
     let row = |item: &'a RawValue| {
         let (mut json, mut rest) = (item.get(), path);
         while !rest.is_empty() {
@@ -79,6 +83,7 @@ pub fn rows_at<'a>(json: &'a str, path: &str) -> Option<Vec<&'a str>> {
         }
         json
     };
+
     Some(serde_json::from_str::<Vec<&RawValue>>(json).ok()?.into_iter().map(row).collect())
 }
 

@@ -47,11 +47,11 @@ pub fn subject_tags(record: &Record) -> &[Vec<u8>] {
 #[must_use]
 pub fn without_tags(record: &Record) -> Option<Record> {
     let body = match record.body.as_ref()? {
-        Body::AccessExecuted(it) if !it.subject_tags.is_empty() => {
-            Body::AccessExecuted(AccessExecuted { subject_tags: Vec::new(), ..it.clone() })
+        Body::AccessExecuted(access) if !access.subject_tags.is_empty() => {
+            Body::AccessExecuted(AccessExecuted { subject_tags: Vec::new(), ..access.clone() })
         }
-        Body::LicenceUsed(it) if !it.holder_tag.is_empty() => {
-            Body::LicenceUsed(LicenceUsed { holder_tag: Vec::new(), ..it.clone() })
+        Body::LicenceUsed(used) if !used.holder_tag.is_empty() => {
+            Body::LicenceUsed(LicenceUsed { holder_tag: Vec::new(), ..used.clone() })
         }
         _ => return None,
     };

@@ -163,7 +163,8 @@ const DEPTH_MAX: u8 = 127;
 /// Extracts the parts of a value that the `wanted` paths need. Numbers are kept exactly as written, because
 /// an ID may not fit any numeric type. Returns `None` if a string is invalid or the nesting is too deep.
 fn extract(raw: &RawValue, wanted: &[&str], depth: u8) -> Option<Value> {
-    let (text, depth) = (raw.get(), depth.checked_sub(1)?);
+    let text = raw.get();
+    let depth = depth.checked_sub(1)?;
     match text.as_bytes().first()? {
         b'{' => {
             let fields: BTreeMap<String, &RawValue> = serde_json::from_str(text).ok()?;
@@ -207,7 +208,9 @@ fn without_lone_surrogates(line: &str) -> Cow<'_, str> {
         let code = line.get(at..at + 6)?.strip_prefix("\\u")?;
         u16::from_str_radix(code, 16).ok().filter(|code| (0xd800..0xe000).contains(code))
     };
-    let (mut at, mut lone) = (0, Vec::new());
+
+    let mut at = 0;
+    let mut lone = Vec::new();
     while let Some(escape) = line[at..].find('\\').map(|found| at + found) {
         at = escape + 2;
         match (surrogate(escape), surrogate(escape + 6)) {
@@ -217,6 +220,7 @@ fn without_lone_surrogates(line: &str) -> Cow<'_, str> {
             _ => return Cow::Borrowed(line),
         }
     }
+
     if lone.is_empty() {
         return Cow::Borrowed(line);
     }
@@ -269,6 +273,7 @@ pub(crate) fn member<'json, 'path>(json: &'json str, path: &'path str) -> Option
 pub(crate) fn object(line: &[u8], wanted: &[String], spelling: Spelling) -> Result<Fields, RowFault> {
     let text = String::from_utf8_lossy(line);
     let text = without_lone_surrogates(&text);
+
     let wanted: Vec<&str> = wanted.iter().map(String::as_str).collect();
     let mut reader = serde_json::Deserializer::from_str(&text);
     let found = Wanted(&wanted).deserialize(&mut reader);
@@ -281,6 +286,7 @@ pub(crate) fn object(line: &[u8], wanted: &[String], spelling: Spelling) -> Resu
         };
         RowFault::NotAnObject { what, column: error.column() }
     })?;
+
     let value = |(name, raw): (String, &RawValue)| {
         let column = 1 + raw.get().as_ptr().addr() - text.as_ptr().addr();
         let what = "an unreadable value";
@@ -288,6 +294,7 @@ pub(crate) fn object(line: &[u8], wanted: &[String], spelling: Spelling) -> Resu
         let remaining_paths = if has_parts { remaining_paths(&wanted, &name) } else { Vec::new() };
         Ok((name, extract(raw, &remaining_paths, DEPTH_MAX).ok_or(RowFault::NotAnObject { what, column })?))
     };
+
     let mut values: Map<String, Value> = found.into_iter().map(value).collect::<Result<_, RowFault>>()?;
     let is_respelled = spelling == Spelling::Current
         && change_texts(values.values_mut(), &|raw| Spelling::Current.value(raw));
@@ -318,7 +325,9 @@ fn or_blank(text: String) -> String {
 /// Parses a line by the named groups of a pattern.
 pub(crate) fn captures(pattern: &Regex, line: &[u8], spelling: Spelling) -> Result<Fields, RowFault> {
     let found = pattern.captures(line).ok_or(RowFault::NoMatch)?;
-    let (mut values, mut is_respelled) = (Map::new(), false);
+
+    let mut values = Map::new();
+    let mut is_respelled = false;
     for (name, group) in pattern.capture_names().flatten().filter_map(|name| Some((name, found.name(name)?)))
     {
         let raw = str::from_utf8(group.as_bytes()).map_err(|_| RowFault::NotUtf8)?;
@@ -328,9 +337,11 @@ pub(crate) fn captures(pattern: &Regex, line: &[u8], spelling: Spelling) -> Resu
             }
             _ => raw.to_owned(),
         };
+
         is_respelled |= text != raw || text == BLANK;
         values.insert(name.to_owned(), text.into());
     }
+
     Ok(Fields::new(values, spelling, is_respelled))
 }
 

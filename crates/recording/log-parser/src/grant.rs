@@ -274,6 +274,7 @@ impl Grant {
         let (data_set, purpose) = stated_use(record);
         let time = record.occurred_at.unwrap_or_default();
         let time = time.from_ms..time.end().0;
+
         let fit = move |terms: &Terms| {
             let is_listed = data_set.is_none_or(|data_set| terms.data_sets.contains(data_set));
             let is_allowed = terms.purposes.is_empty()
@@ -281,6 +282,7 @@ impl Grant {
             // An amendment can replace a processor.
             let names_party = self.processor.as_ref().is_none_or(|names| names.contains(&terms.processor));
             let is_covered = names_party && is_listed && is_allowed && self.is_in_force(terms.within(&time));
+
             if is_covered && (record.historic || terms.accepted_at < time.end.saturating_add(FUTURE_MS)) {
                 Fit::Covered
             } else if is_covered {
@@ -293,6 +295,7 @@ impl Grant {
                 Fit::Period
             }
         };
+
         self.versions.iter().map(move |terms| (fit(terms), terms))
     }
 

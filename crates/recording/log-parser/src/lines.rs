@@ -43,13 +43,16 @@ impl Lines {
             self.count += 1;
             return Ok(Line::Whole);
         }
-        let (mut found, mut is_after_return) = (Line::End, false);
+
+        let mut found = Line::End;
+        let mut is_after_return = false;
         loop {
             let chunk = match self.input.fill_buf() {
                 Ok(chunk) => chunk,
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                 Err(error) => return Err(error),
             };
+
             if found == Line::End {
                 if chunk.is_empty() {
                     return Ok(found);
@@ -57,6 +60,7 @@ impl Lines {
                 self.count += u64::from(!std::mem::take(&mut self.continues));
                 found = Line::Whole;
             }
+
             let end = if is_after_return {
                 Some(usize::from(chunk.starts_with(b"\n")))
             } else {
@@ -66,6 +70,7 @@ impl Lines {
             if used > TEXT_BYTES_MAX.saturating_sub(text.len()) && is_padding(text) {
                 text.truncate(1);
             }
+
             let room = TEXT_BYTES_MAX.saturating_sub(text.len());
             if used > room && self.in_parts {
                 text.extend_from_slice(&chunk[..room]);
@@ -76,6 +81,7 @@ impl Lines {
             if used > room {
                 found = Line::TooLong;
             }
+
             text.extend_from_slice(&chunk[..used.min(room)]);
             // The line feed after a carriage return may be in the next chunk.
             is_after_return = !is_after_return
@@ -83,6 +89,7 @@ impl Lines {
                 && chunk[..used].ends_with(b"\r")
                 && used == chunk.len();
             self.input.consume(used);
+
             if end.is_some() && !is_after_return || used == 0 {
                 // Keep a line ending, or the line would look like an unfinished last line.
                 if let (Line::TooLong, Some(_), Some(last)) = (&found, end, text.last_mut()) {

@@ -145,11 +145,15 @@ impl Mapping {
     fn completed(mut self) -> Self {
         let sources = self.rules.iter().flat_map(|rule| &rule.sources);
         let conditions = sources.clone().flat_map(|source| &source.when).flat_map(Condition::parts);
-        let compared = conditions.filter(|it| !it.compared().is_empty()).map(|it| it.field.clone());
+        let compared = conditions
+            .filter(|condition| !condition.compared().is_empty())
+            .map(|condition| condition.field.clone());
         self.compared_fields = compared.collect::<BTreeSet<_>>().into_iter().collect();
+
         let of_only = self.only.iter().flat_map(Condition::parts).flat_map(Condition::compared);
         self.compares_plain_texts =
             of_only.chain(sources.flat_map(Source::compared)).all(|text| spelling::is_plain(text));
+
         self.numbered_list = self.time_fields().iter().find_map(|time| {
             let (at, position) =
                 time.split('.').enumerate().find(|(_, step)| step.parse::<usize>().is_ok())?;
@@ -424,6 +428,7 @@ impl Mapping {
     ) -> Result<(), Fault> {
         let mut rules = self.rules.iter().filter(|rule| matches!(rule.target.slot, Slot::Leaf(_)));
         let cited = rules.try_for_each(|rule| rule.apply(fields, import, None, record, notes));
+
         let Some(checked) = &notes.checked else { return cited };
         let grants = match &record.body {
             Some(Body::AccessExecuted(access)) => import.grants.get(&access.consumer),
@@ -432,9 +437,10 @@ impl Mapping {
         if !checked.cite(record, grants) {
             return cited;
         }
+
         // The check cannot count requests that are not recorded yet, so the quota of its grant may be spent.
         // Put that grant first, and keep the others as alternatives.
-        let first = notes.allowances.iter().position(|it| Some(it.leaf) == checked.grant);
+        let first = notes.allowances.iter().position(|allowance| Some(allowance.leaf) == checked.grant);
         match first.filter(|&first| notes.allowances[first].taken_rows > 0) {
             Some(first) => notes.allowances[..=first].rotate_right(1),
             None => notes.allowances.clear(),
@@ -461,11 +467,13 @@ impl Mapping {
         if self.is_planned {
             planned::complete(&mut record, fields, import);
         }
+
         // In JSON, a caller can send a value that is not a string, or half a character. Such values get the
         // same substitute as refused texts.
         let is_sent = is_garbled || matches!(self.format, Format::JsonLines | Format::Json);
         let default = self.refused.as_ref();
         let mut notes = Notes::default();
+
         for rule in self.rules.iter().filter(|rule| !matches!(rule.target.slot, Slot::Leaf(_))) {
             loop {
                 let refusals = rule.refusals(refused);
@@ -484,6 +492,7 @@ impl Mapping {
                 }
             }
         }
+
         if let Some(checked) = &mut notes.checked {
             notes.logged_at = record.occurred_at;
             checked.set_time(&mut record);
@@ -491,6 +500,7 @@ impl Mapping {
         if let Some(substitute) = &notes.free_text {
             notes.other_purpose = purpose::restrict(&mut record, substitute, import);
         }
+
         Ok((record, notes))
     }
 }

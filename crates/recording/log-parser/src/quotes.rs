@@ -56,7 +56,9 @@ impl Quotes {
     /// Returns, for each cell of a row, whether it is unquoted.
     pub(crate) fn unquoted_cells(self, row: &[u8], separator: u8) -> Vec<bool> {
         let is_unquoted = |at: usize| !opens_quote(&row[at..]);
-        let (mut at, mut unquoted) = (QuoteState::Start, vec![is_unquoted(0)]);
+        let mut at = QuoteState::Start;
+        let mut unquoted = vec![is_unquoted(0)];
+
         for (position, byte) in row.iter().enumerate() {
             let is_separator = *byte == separator;
             at = self.step(at, *byte, is_separator || is_line_end(*byte));
@@ -64,12 +66,14 @@ impl Quotes {
                 unquoted.push(is_unquoted(position + 1));
             }
         }
+
         unquoted
     }
 
     /// Whether only padding follows each closing quote in a row, up to the end of its cell.
     pub(crate) fn are_closed(self, mut row: impl Iterator<Item = u8>, separator: u8) -> bool {
-        let (mut at, mut is_after_quote) = (QuoteState::Start, false);
+        let mut at = QuoteState::Start;
+        let mut is_after_quote = false;
         row.all(|byte| {
             let ends_cell = byte == separator || is_line_end(byte);
             let before = at;

@@ -68,7 +68,8 @@ impl Import {
         citations: BTreeMap<String, LeafIndex>,
         now: fn() -> UnixMillis,
     ) -> Self {
-        let (rules, grants) = (RulesVersion::NEWEST, BTreeMap::new());
+        let rules = RulesVersion::NEWEST;
+        let grants = BTreeMap::new();
         Self {
             ledger_id,
             submitter,
@@ -445,12 +446,14 @@ impl Rows {
         if self.is_empty() || !self.header.text.is_empty() && self.header.text == self.raw() {
             return Some(true);
         }
+
         let cells: Vec<&[u8]> = self.texts.columns()?.collect();
         let names = self.header.names.iter().enumerate().filter(|(_, name)| !name.is_empty());
         let is_present = |name: &str| {
             cells.iter().any(|cell| cell.trim_ascii().eq_ignore_ascii_case(name.as_bytes().trim_ascii()))
         };
         let found = names.clone().filter(|(_, name)| is_present(name)).count();
+
         // Some columns may have been renamed, or the header may follow an unfinished row on its line.
         let is_header =
             2 * found > names.clone().count() && !self.header.is_row(&cells, &self.mapping, &self.import);
@@ -477,6 +480,7 @@ impl Rows {
         if !(is_declared || is_elsewhere || !may_be_tail && self.is_stderr_output()) {
             return false;
         }
+
         self.skipped += 1;
         self.remark_lines += u64::from(is_declared);
         self.other_output += u64::from(!is_declared);
@@ -504,9 +508,11 @@ impl Rows {
             if lacks_selector {
                 self.check_not_envelope().map_err(|fault| (None, fault))?;
             }
+
             self.without_selector += u64::from(lacks_selector);
             return Ok(None);
         }
+
         if let Some(path) = &self.mapping.numbered_list
             && fields.get(path).is_some_and(|list| list.get(1).is_some())
         {
@@ -520,10 +526,11 @@ impl Rows {
         let zeroed = self.zeroed_fault(fields);
         let readings = self.readings(fields, is_garbled).map_err(|fault| match fault.1 {
             RowFault::Missing | RowFault::MissingTime => {
-                self.check_not_envelope().err().map_or(fault, |it| (None, it))
+                self.check_not_envelope().err().map_or(fault, |envelope| (None, envelope))
             }
             _ => fault,
         });
+
         let mut readings = readings.map_err(|fault| self.mapping.without_fallback(fault))?;
         self.fallbacks += u64::from(readings.iter().any(|reading| reading.notes.is_fallback));
         for reading in &mut readings {
@@ -532,6 +539,7 @@ impl Rows {
             }
             self.replaced_values += reading.replaced_values;
         }
+
         self.further = readings.into_iter();
         Ok(self.further.next())
     }
@@ -545,6 +553,7 @@ impl Iterator for Rows {
             // Reading ends at an unfinished row, so `ended` shows whether this row is one.
             return Some(Ok(self.row(reading, self.number, self.ended)));
         }
+
         let mut position_line = Vec::new();
         while !self.ended {
             let found = match self.texts.advance() {
@@ -559,6 +568,7 @@ impl Iterator for Rows {
                     return Some(Err(read_error(self.file.clone(), self.number, source).into()));
                 }
             };
+
             // The initial scan misses what was written later, or lies further on in a pipe.
             if self.mapping.lacks_quotes() && has_escaped_quote(self.texts.text()) {
                 return Some(Err(self.stop(|file, _| ambiguous_quotes(file))));
@@ -570,12 +580,14 @@ impl Iterator for Rows {
                 self.ended = true;
                 return Some(Err(error.into()));
             }
+
             // Rejects files may have been concatenated.
             match Kept::of(self.raw()).filter(|_| self.is_rejects_file()) {
                 None => {}
                 same if same == self.rejects_marker => continue,
                 Some(_) => return Some(Err(self.stop(|file, line| FileError::Joined { file, line }))),
             }
+
             // Concatenated CSV files repeat their headers, and spreadsheets leave empty rows.
             match found.is_ok().then(|| self.repeated_header()).flatten() {
                 None => {}
@@ -584,13 +596,18 @@ impl Iterator for Rows {
                     return Some(Err(self.stop(|file, line| FileError::OtherHeader { file, line })));
                 }
             }
+
             if self.is_rejects_file() && is_position_line(self.raw()) {
                 position_line = self.raw().to_vec();
                 continue;
             }
+
             self.position_line = std::mem::take(&mut position_line);
             self.digests.add_row(&self.texts);
-            let (number, at, is_unfinished) = (self.number + 1, self.texts.at, self.is_unfinished());
+            let number = self.number + 1;
+            let at = self.texts.at;
+            let is_unfinished = self.is_unfinished();
+
             // Stop here, because anything written meanwhile is the rest of this row and not a new one.
             self.ended = is_unfinished;
             self.last_cell_bytes = self.last_cell().len();
@@ -598,6 +615,7 @@ impl Iterator for Rows {
             if !is_unfinished && self.skip_if_not_row(may_be_tail) {
                 continue;
             }
+
             let found = match self.texts.origin.is_incomplete {
                 // A complete JSON object can lack only its line ending, because the program crashed.
                 true if !self.is_whole_object() => Err(RowFault::IncompleteLine),
@@ -607,6 +625,7 @@ impl Iterator for Rows {
                 _ if is_unfinished && found == Err(RowFault::OpenQuote) => Err(RowFault::OpenQuoteAtEnd),
                 _ => found.and_then(|()| self.check_one_row()),
             };
+
             let row = match found.map_err(|fault| (None, fault)).and_then(|()| self.record()) {
                 Ok(Some(reading)) => Ok(self.row(reading, number, is_unfinished)),
                 Err((field, fault @ RowFault::OpenQuoteAtEnd)) => {
@@ -619,9 +638,11 @@ impl Iterator for Rows {
                 }
                 Err((field, fault)) => Err(RowError { file: self.file.clone(), at, field, fault }.into()),
             };
+
             self.number = number;
             return Some(row);
         }
+
         self.ended = true;
         None
     }

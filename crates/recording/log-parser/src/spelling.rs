@@ -30,7 +30,9 @@ impl Spelling {
                 text => text,
             },
             Self::Trimmed => {
-                let is_padding = |it: char| it.is_whitespace() || matches!(it, '\u{200b}' | '\u{feff}');
+                let is_padding = |character: char| {
+                    character.is_whitespace() || matches!(character, '\u{200b}' | '\u{feff}')
+                };
                 raw.trim_matches(is_padding).nfc().collect()
             }
             Self::Verbatim => raw.into(),

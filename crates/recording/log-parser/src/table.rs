@@ -43,6 +43,7 @@ impl Table {
                 rows.find(|(_, cells)| cells.iter().any(|cell| cell.eq_ignore_ascii_case(first)))?;
             Some((line, columns, delimiter, rows.finish()))
         };
+
         // With a wrong delimiter, a part of a later cell can look like that column.
         let headers = DELIMITERS.into_iter().filter_map(find_header);
         let best = headers.min_by_key(|(line, _, _, syntax)| (syntax.is_err(), *line));

@@ -204,7 +204,9 @@ impl RowReader {
             }
             Format::Csv => {
                 let mut lines = Lines::new(input, lines_before, true);
-                let (mut read, mut header) = (Vec::new(), Vec::new());
+                let mut read = Vec::new();
+                let mut header = Vec::new();
+
                 // The header is the first row that names a column. If none does, the first row is reported.
                 for number in 0..=TITLE_ROWS_MAX {
                     let row = first_csv_row(&mut lines, &mut read, &mut holes)?;
@@ -219,6 +221,7 @@ impl RowReader {
                         break;
                     }
                 }
+
                 // A lone carriage return ends rows only if it ends the header. Otherwise it is cell text.
                 let cr_ends_row = header.ends_with(b"\r");
                 let table = Box::new(CsvParser::new(
@@ -226,11 +229,13 @@ impl RowReader {
                     cr_ends_row,
                     mapping.quotes.unwrap_or_default(),
                 ));
+
                 lines.push_back(&read);
                 (lines.cr_ends_line, lines.in_parts) = (cr_ends_row, mapping.quotes.is_some());
                 Layout::Table { lines, table }
             }
         };
+
         Ok(Self {
             layout,
             encoding,
@@ -255,11 +260,13 @@ impl RowReader {
         // This buffer is swapped with the container's, so each would keep the longest row's capacity.
         self.raw.shrink_to(PIECE_BYTES);
         self.splits.clear();
+
         let Some((line, end)) = self.next_row()? else { return Ok(None) };
         let bytes_max = self.bytes_max;
         let events_before = if line == self.at.line { self.at.events_before + 1 } else { 0 };
         self.at = Position { line, events_before };
         self.is_open = matches!(end, End::File | End::FileInQuote);
+
         (self.decoded, self.is_garbled) = (None, false);
         let is_too_large = without_end(&self.raw).len() > bytes_max;
         // Do not decode an overlong row. It is never parsed, and may be three times as large in UTF-8.
@@ -270,6 +277,7 @@ impl RowReader {
                 self.decoded = Some(text.into_bytes());
             }
         }
+
         Ok(Some(match end {
             End::TooLong(lines) => Err(RowFault::LongRow { lines }),
             // The bytes beyond `TEXT_BYTES_MAX` were dropped.
@@ -287,6 +295,7 @@ impl RowReader {
             if let Some(line) = self.envelope.next(&mut self.raw) {
                 return Ok(Some((line, End::Line)));
             }
+
             let found = self.next_text()?;
             let (Some(path), Some((line, End::Line | End::File))) = (&self.rows, found) else {
                 return Ok(found);
@@ -299,7 +308,9 @@ impl RowReader {
     }
 
     fn next_text(&mut self) -> io::Result<Option<(u64, End)>> {
-        let (raw, holes) = (&mut self.raw, &mut self.holes);
+        let raw = &mut self.raw;
+        let holes = &mut self.holes;
+
         // The limit of a row does not apply to an envelope.
         let bytes_max = if self.rows.is_some() { TEXT_BYTES_MAX - 1 } else { self.bytes_max };
         match &mut self.layout {
@@ -360,6 +371,7 @@ fn pieces(decoder: &mut Decoder, text: &[u8]) -> impl Iterator<Item = Vec<u8>> {
 pub(crate) fn take_marks_off(text: &mut Vec<u8>, holes: &mut Holes) {
     let marks = text.chunks(MARK.len()).take_while(|chunk| *chunk == MARK).count();
     text.drain(..marks * MARK.len());
+
     let is_padding = |byte: &u8| *byte == 0 || byte.is_ascii_whitespace();
     let padding = text.iter().position(|byte| !is_padding(byte)).unwrap_or(text.len());
     holes.is_before = false;
@@ -377,11 +389,13 @@ fn first_csv_row(lines: &mut Lines, read: &mut Vec<u8>, holes: &mut Holes) -> io
     while row.trim_ascii().is_empty() && lines.append(&mut row)? != Line::End {
         take_marks_off(&mut row, holes);
     }
+
     if read.is_empty() && row.starts_with(b"sep=") {
         // Skip Excel's separator hint. The header follows.
         row.clear();
         lines.append(&mut row)?;
     }
+
     // A quoted cell may span lines.
     for _ in 0..HEADER_LINES_MAX {
         let is_open = row.iter().filter(|byte| **byte == b'"').count() % 2 == 1;
@@ -389,6 +403,7 @@ fn first_csv_row(lines: &mut Lines, read: &mut Vec<u8>, holes: &mut Holes) -> io
             break;
         }
     }
+
     read.extend(&row);
     Ok(row)
 }
@@ -409,10 +424,13 @@ fn next_line(
         container.is_interrupted = true;
         return Ok(Some(cut));
     }
+
     while lines.append(text)? != Line::End {
         *origin = LineOrigin { is_unwrapped: container.share != Share::None, ..LineOrigin::default() };
         take_marks_off(text, holes);
-        let (mut line, end) = (lines.count, End::of(text));
+        let mut line = lines.count;
+        let end = End::of(text);
+
         let part = container.part(without_end(text));
         origin.is_ambiguous =
             part.is_some() && container.share == Share::Some && container.is_row(without_end(text));
@@ -421,6 +439,7 @@ fn next_line(
             if partial.text.is_empty() {
                 partial.line = line;
             }
+
             let room = TEXT_BYTES_MAX.saturating_sub(partial.text.len());
             partial.text.extend_from_slice(&part.text[..part.text.len().min(room)]);
             let continues = part.continues;
@@ -430,6 +449,7 @@ fn next_line(
                 splits.push(container.partial.each_ref().map(|partial| partial.text.len()));
                 continue;
             }
+
             line = partial.line;
             origin.is_first = !std::mem::replace(&mut partial.follows_whole, true);
             std::mem::swap(text, &mut partial.text);
@@ -438,11 +458,13 @@ fn next_line(
             // A container's unfinished line cannot continue after an unwrapped one, so report it next.
             container.is_interrupted = true;
         }
+
         if !text.trim_ascii().is_empty() {
             return Ok(Some((line, end)));
         }
         text.clear();
     }
+
     // The log may end in the middle of a container's line.
     Ok(container.take_incomplete(text, origin))
 }
@@ -456,9 +478,12 @@ fn skip_row(
     mut is_part: bool,
 ) -> io::Result<()> {
     // A character may be split across two parts of a line.
-    let (mut at, mut decoder) = (QuoteState::default(), encoding.new_decoder_without_bom_handling());
+    let mut at = QuoteState::default();
+    let mut decoder = encoding.new_decoder_without_bom_handling();
     let beginning = text[..text.len().min(BEGINNING_BYTES)].to_vec();
-    let (mut next, mut is_open) = (std::mem::replace(text, beginning), false);
+    let mut next = std::mem::replace(text, beginning);
+    let mut is_open = false;
+
     loop {
         for piece in pieces(&mut decoder, &next) {
             is_open = table.is_open_after(&mut at, &piece);
@@ -498,7 +523,9 @@ fn next_csv_row(
         }
         take_marks_off(text, holes);
     }
-    let (line, first) = (lines.count, text.len());
+
+    let line = lines.count;
+    let first = text.len();
     table.begin();
     let mut taken = 0;
     loop {
@@ -506,6 +533,7 @@ fn next_csv_row(
             skip_row(lines, table, text, encoding, true)?;
             return Ok(Some((line, End::TooLong(1 + lines.count - line))));
         }
+
         let end = End::of(text);
         let decoder = || encoding.new_decoder_without_bom_handling();
         let mut take = |line: &[u8]| match without_end(text).len() > bytes_max {
@@ -516,11 +544,13 @@ fn next_csv_row(
         if is_whole && (taken == 0 || table.closes_quotes(pieces(&mut decoder(), text).flatten())) {
             return Ok(Some((line, end)));
         }
+
         taken = text.len();
         if !is_whole && taken > CELL_BYTES_MAX && has_declared_quotes {
             skip_row(lines, table, text, encoding, false)?;
             return Ok(Some((line, End::TooLong(1 + lines.count - line))));
         }
+
         let is_quote = is_whole || taken > CELL_BYTES_MAX;
         if !is_quote {
             found = lines.append(text)?;

@@ -78,11 +78,12 @@ impl Judge {
         if first.verdict == Verdict::NONE {
             return Ok(plan.finding(Verdict::NONE, first.allowed_time()));
         }
+
         // Another grant may cover the request: one recorded since the last refresh, or one that is in force
         // by the member's clock but not by this machine's. So choose again, at the member's time.
         let current = match self.freshness {
             Freshness::Linearizable => {
-                self.grants.current().await.map_err(|it| Finding::undecided(it.message))?
+                self.grants.current().await.map_err(|refusal| Finding::undecided(refusal.message))?
             }
             Freshness::StaleOk { .. } => match timeout(REFRESH_TIMEOUT, self.grants.current()).await {
                 Ok(Ok(current)) => current,
@@ -91,11 +92,13 @@ impl Judge {
         };
         row.insert(Mapping::PLANNED_AT.to_owned(), first.at.0.into());
         let plan = self.plan(check, &row, source.import(&current)).await?;
+
         let grants = current.grants.get(&plan.access.consumer).into_iter().flatten();
         let since = grants.map(|grant| grant.last_change(first.at)).max().unwrap_or(first.at);
         let since = since.max(UnixMillis(first.at.0.saturating_sub(CLOCK_MARGIN_MS)));
         let ask_at = |at| Box::pin(self.ask(&plan, Some(at)));
         let (now, before) = try_join(ask_at(first.at), ask_at(since)).await?;
+
         if now.verdict == Verdict::NONE {
             // A verdict for a given time is not settled.
             let last = self.ask(&plan, None).await?;
@@ -104,6 +107,7 @@ impl Judge {
             }
             return Ok(plan.finding(last.verdict, Time::at(last.at)));
         }
+
         let time = Time::at(if before.verdict == now.verdict { before.at } else { now.at });
         Ok(plan.finding(now.verdict, time))
     }
@@ -118,17 +122,24 @@ impl Judge {
         let invalid = |why: String| Finding::invalid("mapping", why);
         let text = Value::Object(row.clone()).to_string();
         let rows = Rows::of_bytes("request", text.into(), &check.mapping, import).map_err(IntakeError::from);
-        let row = rows.and_then(|mut rows| rows.next().transpose()).map_err(|it| invalid(it.to_string()))?;
+        let row =
+            rows.and_then(|mut rows| rows.next().transpose()).map_err(|error| invalid(error.to_string()))?;
+
         let no_record = || invalid("the mapping makes no record of the request".to_owned());
         let Row { mut record, allowances, unwritable, .. } = row.ok_or_else(no_record)?;
         if let Some(error) = unwritable {
             return Err(invalid(error.to_string()));
         }
+
         if allowances.len() > 1 {
             let mut quotas = Quotas::default();
-            quotas.load(&self.client, &allowances, self.freshness).await.map_err(|it| unanswered(&it))?;
+            quotas
+                .load(&self.client, &allowances, self.freshness)
+                .await
+                .map_err(|error| unanswered(&error))?;
             quotas.charge(&mut record, &allowances);
         }
+
         let Some(Body::AccessExecuted(access)) = record.body else { return Err(no_record()) };
         Ok(Plan { access, visibility: record.visibility })
     }
@@ -143,9 +154,11 @@ impl Judge {
             stale_ok: self.freshness.into(),
             ..CheckAccessRequest::default()
         };
+
         let response = self.client.check_access(request).await.map_err(|error| unanswered(&error))?;
         let verdict =
             response.verdict.ok_or_else(|| Finding::undecided("the member's response has no verdict"))?;
+
         Ok(Judged {
             verdict: Verdict(verdict.bits),
             at: UnixMillis(response.judged_at_ms),

@@ -100,7 +100,7 @@ mod tests {
         ) {
             let mut path = uri.clone();
             for _ in 0..8 {
-                let has_dots = path.split('/').any(|it| matches!(it.split(';').next(), Some("." | "..")));
+                let has_dots = path.split('/').any(|segment| matches!(segment.split(';').next(), Some("." | "..")));
                 prop_assert!(!has_dots || is_ambiguous(uri.as_bytes(), &ALL));
                 path = percent_encoding::percent_decode_str(&path).decode_utf8_lossy().into_owned();
             }

@@ -23,6 +23,7 @@ pub(super) fn row(
     let (route, uri) = route_and_uri(check.gateway, rest, headers).map_err(invalid)?;
     let route = percent_decode_str(route).decode_utf8();
     let route = route.map_err(|_| Finding::invalid("mapping", "the route is not UTF-8"))?;
+
     let mut row = Map::from_iter([(check.route_field.clone(), Value::from(route))]);
     for (field, name) in &check.headers {
         if let Some(value) = single(headers, name).map_err(invalid)? {
@@ -30,6 +31,7 @@ pub(super) fn row(
             row.insert(field.clone(), String::from_utf8_lossy(value).into());
         }
     }
+
     Ok((row, is_ambiguous(uri, &check.allow_in_paths)))
 }
 
@@ -43,6 +45,7 @@ fn route_and_uri<'a>(
     let required = |name: HeaderName| {
         single(headers, &name)?.ok_or_else(|| format!("the gateway must set {name}, or set `check.gateway`"))
     };
+
     match gateway {
         Gateway::Nginx | Gateway::Traefik => Ok((rest, required(FORWARDED_URI)?)),
         // `SCHEME://HOST/PATH`. A caller chooses the host, which can have any character but a slash.

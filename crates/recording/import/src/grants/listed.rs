@@ -50,16 +50,20 @@ pub struct GrantList {
 impl GrantList {
     /// Adds a record for `bureau`, unless it was added before.
     pub(super) fn add(&mut self, found: LedgerRecord, owners: &Owners, bureau: BureauNumber) {
-        let (leaf, stub) = (found.leaf, found.stub);
+        let leaf = found.leaf;
+        let stub = found.stub;
         if self.last.is_some_and(|(last, _)| leaf <= last) {
             return;
         }
         self.last = Some((leaf, stub.accepted_at));
-        let (Some(body), Content::Open { record, .. }) = (found.record.and_then(|it| it.body), found.content)
+
+        let (Some(body), Content::Open { record, .. }) =
+            (found.record.and_then(|record| record.body), found.content)
         else {
             self.lacks_changes |= stub.kind != Kind::AuthorisationGranted.number();
             return;
         };
+
         let changed = match &body {
             Body::AuthorisationGranted(terms) => {
                 // Any bureau can grant in a name without an owner, so only the bureau's own such grants
@@ -76,23 +80,27 @@ impl GrantList {
                             .extend(names.map(|name| ((terms.grantor.clone(), name.clone()), leaf)));
                     }
                 }
+
                 let Some(owner) = owner.filter(|owner| is_own || !self.unlisted.contains(owner)) else {
                     return;
                 };
                 let (grantor, grantee) = (terms.grantor.clone(), terms.grantee.clone());
-                let (grant, submitter) = (Grant::new(leaf, terms, stub.accepted_at), stub.submitter);
+                let grant = Grant::new(leaf, terms, stub.accepted_at);
+                let submitter = stub.submitter;
                 self.grants
                     .insert(leaf, Listed { submitter, owner, grantor, grantee, grant, is_readable: None });
                 Some(leaf.0)
             }
-            Body::AuthorisationAmended(change) => change.authorisation.map(|it| it.index),
-            Body::AuthorisationSuspended(change) => change.authorisation.map(|it| it.index),
-            Body::AuthorisationResumed(change) => change.authorisation.map(|it| it.index),
-            Body::AuthorisationRevoked(change) => change.authorisation.map(|it| it.index),
+            Body::AuthorisationAmended(change) => change.authorisation.map(|leaf| leaf.index),
+            Body::AuthorisationSuspended(change) => change.authorisation.map(|leaf| leaf.index),
+            Body::AuthorisationResumed(change) => change.authorisation.map(|leaf| leaf.index),
+            Body::AuthorisationRevoked(change) => change.authorisation.map(|leaf| leaf.index),
             _ => None,
         };
+
         let Some(listed) = changed.and_then(|leaf| self.grants.get_mut(&LeafIndex(leaf))) else { return };
         listed.grant.change(&body, stub.accepted_at);
+
         let owner = listed.owner;
         if owner == bureau {
             return;
@@ -101,6 +109,7 @@ impl GrantList {
             let processor = change.terms.as_ref().and_then(|terms| owners.owner(&terms.processor));
             self.is_outdated |= self.lacks_changes && processor == Some(bureau);
         }
+
         let [records, bytes] = self.sizes.entry(owner).or_default();
         (*records, *bytes) = (*records + 1, *bytes + record.len());
         if (*records > FOREIGN_MAX[0] || *bytes > FOREIGN_MAX[1]) && self.unlisted.insert(owner) {
@@ -157,7 +166,7 @@ mod tests {
             .for_each(|(leaf, (bureau, bytes))| list.add(granted(leaf, bureau, bytes), &owners, own));
         list.add(granted(7, 4, 0), &owners, own);
         assert_eq!(list.unlisted, [2, 3].map(BureauNumber).into());
-        let count = |bureau| list.grants.values().filter(|it| it.submitter.0 == bureau).count();
+        let count = |bureau| list.grants.values().filter(|listed| listed.submitter.0 == bureau).count();
         assert_eq!([1, 2, 3, 4, 5].map(count), [100_001, 0, 0, 100_000, 0]);
     }
 }

@@ -224,6 +224,7 @@ impl Export {
         let nameless = Arc::clone(&self.nameless);
         let name = Name::try_from(&first.name[..]).map_err(io::Error::other)?;
         let [count, last @ ..] = self.last_rows.get(&name)?;
+
         if count > LICENCE_ROWS_MAX {
             return Ok(Some(Group {
                 name,

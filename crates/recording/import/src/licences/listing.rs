@@ -140,6 +140,7 @@ impl<'a> ListedTerm<'a> {
             term.entries.push(entry.clone());
             term.holders.extend(entry.row.holders.iter().map(|holder| (holder, entry.clone())));
         }
+
         term.holders.sort_by_key(|(holder, _)| holder.expose());
         term.holders.dedup_by_key(|(holder, _)| *holder);
 

@@ -131,12 +131,17 @@ impl Mapping {
             return Ok(None);
         }
         self.check_numbers(fields)?;
+
         let issue = match &record.body {
             Some(Body::LicenceIssued(issue)) => issue,
-            Some(Body::LicenceSuspended(it)) => return checked("period", it.period).map(|_| None),
+            Some(Body::LicenceSuspended(suspension)) => {
+                return checked("period", suspension.period).map(|_| None);
+            }
             _ => return Ok(None),
         };
-        let (valid, now) = (checked("valid", issue.valid)?, (import.now)().0);
+
+        let valid = checked("valid", issue.valid)?;
+        let now = (import.now)().0;
         let in_status = |fault| (Some("status".to_owned()), fault);
         let kind = match notes.status.ok_or_else(|| in_status(RowFault::Required))? {
             AMBIGUOUS => return Err(in_status(RowFault::AmbiguousStatus)),
@@ -147,6 +152,7 @@ impl Mapping {
             }
             _ => return Ok(None),
         };
+
         // Check the issue first. The suspension or revocation repeats its number, and would otherwise be
         // blamed for an invalid one.
         record::check(record, None).map_err(|error| self.refusal(error))?;
@@ -154,14 +160,18 @@ impl Mapping {
         for rule in self.ends.iter().filter(|(of, _)| *of == kind).flat_map(|(_, rules)| rules) {
             rule.apply(fields, import, None, &mut end, &mut Notes::default())?;
         }
+
         let (from_ms, reason) = match &end.body {
-            Some(Body::LicenceSuspended(it)) => (checked("suspended.period", it.period)?.from_ms, &it.reason),
-            Some(Body::LicenceRevoked(it)) => (it.effective_ms, &it.reason),
+            Some(Body::LicenceSuspended(suspension)) => {
+                (checked("suspended.period", suspension.period)?.from_ms, &suspension.reason)
+            }
+            Some(Body::LicenceRevoked(revocation)) => (revocation.effective_ms, &revocation.reason),
             _ => return Ok(None),
         };
         if self.names_person(fields, reason) {
             return Err((Some("reason".to_owned()), RowFault::ExposesPerson));
         }
+
         let from_ms = if from_ms == 0 { now } else { from_ms.min(now) };
         end.occurred_at = Some(Time { from_ms, until_ms: 0 });
         record::check(&end, None).map_err(|error| self.refusal(error))?;

@@ -57,18 +57,23 @@ impl Mapping {
         let Slot::Tags(set) = rule.target.slot else { return Ok(false) };
         let mut found = Found::of(self.kind, rule, fields)?;
         let in_target = |fault| (Some(rule.target.path.to_owned()), fault);
+
         if let Some((field, _)) = self.exposing(&found, record) {
             return Err((Some(field.to_owned()), RowFault::ExposesPerson));
         }
+
         if self.kind == Kind::LicenceIssued {
             // Each joint holder needs a record of their own, which the importer makes.
             let first = found.persons.first().ok_or_else(|| in_target(RowFault::Required))?.clone();
             notes.holders = std::mem::replace(&mut found.persons, vec![first]);
         }
+
         let keys = import.tag_keys.as_ref().ok_or_else(|| in_target(RowFault::NoTagKeys))?;
         let time = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);
-        let (mut tags, mut has_omitted) = (BTreeSet::new(), found.has_omitted);
+        let mut tags = BTreeSet::new();
+        let mut has_omitted = found.has_omitted;
         let are_chosen = found.values.iter().any(|(_, is_chosen)| *is_chosen);
+
         for person in &found.persons {
             let tag = Vec::from(keys.tag(person, time).map_err(|error| in_target(RowFault::TagKey(error)))?);
             if tags.len() < SUBJECT_TAGS_MAX || tags.contains(&tag) {
@@ -83,6 +88,7 @@ impl Mapping {
                 return Err(in_target(RowFault::TooManyPersons));
             }
         }
+
         set(record, tags.into_iter().collect());
         Ok(has_omitted)
     }
@@ -119,13 +125,16 @@ impl Mapping {
         // A template percent-encodes a value.
         let searched: Vec<_> =
             searched.map(|(value, is_chosen)| ([value.clone(), escape(value)], *is_chosen)).collect();
+
         let is_fixed = |field: &str, text: &str| {
             let mut rules = self.rules.iter().filter(|rule| rule.target.path == field);
             rules.all(|rule| rule.is_fixed(text, self.refused.as_ref()))
         };
+
         texts(record).into_iter().find_map(|(field, text)| {
             let upper = text.to_ascii_uppercase();
-            let exposed = searched.iter().filter(|(values, _)| values.iter().any(|it| upper.contains(it)));
+            let exposed =
+                searched.iter().filter(|(values, _)| values.iter().any(|value| upper.contains(value)));
             let is_chosen = exposed.map(|(_, is_chosen)| *is_chosen).min()?;
             (!is_fixed(field, text)).then_some((field, is_chosen))
         })
@@ -136,7 +145,7 @@ impl Found {
     fn of(kind: Kind, rule: &Rule, fields: &Fields) -> Result<Self, Fault> {
         let mut found = Self { may_be_joined: kind == Kind::LicenceIssued, ..Self::default() };
         for source in
-            rule.sources.iter().filter(|it| it.when.as_ref().is_none_or(|when| when.matches(fields)))
+            rule.sources.iter().filter(|source| source.when.as_ref().is_none_or(|when| when.matches(fields)))
         {
             match found.add_source(source, source.converted(fields).as_ref().unwrap_or(fields)) {
                 Err((_, RowFault::Missing)) if source.optional => {}
@@ -154,6 +163,7 @@ impl Found {
             RowFault::OutOfRange { .. } => (Some(list.clone()), RowFault::TooManyPersons),
             other => (Some(list.clone()), other),
         };
+
         for item in fields.each(list).map_err(in_list)? {
             match self.add_person(source, &item) {
                 // An optional source may name only some of the items, such as those with a passport.
@@ -228,12 +238,14 @@ impl Found {
         let text = template.fill_with(&mut |name| {
             let in_field = |fault| (Some(name.to_owned()), fault);
             let Some(value) = fields.get(name) else { return Ok(None) };
+
             let text = match items(value) {
                 Err(RowFault::Missing) => return Ok(None),
                 _ => scalar_text(value),
             };
             let expected = "one identifier; read a list with `each`";
             let text = text.ok_or_else(|| in_field(RowFault::WrongType { expected }))?;
+
             let value = text.split_once(':').map_or(&*text, |(_, value)| value);
             // Spreadsheets mark a number as text with `'123` or `="123"`.
             let is_marked = |text: &str| text.trim_start().starts_with(['\'', '=', '"']);
@@ -243,10 +255,12 @@ impl Found {
             if event::means_absent(value) || self.may_be_joined && NO_CODE.contains(&value) {
                 return Ok(None);
             }
+
             self.values.push((value.trim().to_ascii_uppercase(), is_chosen));
             last = Some(name.to_owned());
             Ok(Some(text.into_owned()))
         })?;
+
         let person = Person::parse(&text).map_err(|error| (last.clone(), RowFault::Person(error)))?;
         person.check().map(|()| person).map_err(|damage| (last, RowFault::DamagedPerson(damage)))
     }
@@ -258,6 +272,7 @@ fn texts(record: &Record) -> Vec<(&'static str, &String)> {
     if let Some(actor) = &record.actor {
         texts.extend([("actor.system", &actor.system), ("actor.terminal", &actor.terminal)]);
     }
+
     match &record.body {
         Some(Body::AccessExecuted(access)) => texts.extend([
             ("exchange", &access.exchange),

@@ -35,22 +35,26 @@ impl Mapping {
                 self.fields.join(", ")
             ));
         }
+
         let is_decisive = |rule: &Rule| DECISIVE.contains(&rule.target.path);
         for rule in self.rules.iter().filter(|rule| is_decisive(rule)) {
             let read = fields_of(rule);
             if !read.is_empty() && !read.iter().any(|field| fields.contains(field)) {
-                let (target, read) = (rule.target.path, read.join(", "));
+                let target = rule.target.path;
+                let read = read.join(", ");
                 return Err(format!(
                     "the mapping takes `{target}` from {read}: fill that from a header or the route"
                 ));
             }
         }
+
         let mut planned = Self { format: Format::JsonLines, is_planned: true, ..self.clone() };
         planned.rules.retain(|rule| is_decisive(rule) || KNOWN.contains(&rule.target.path));
         (planned.only, planned.former_versions) = (Vec::new(), Vec::new());
         (planned.rows, planned.numbered_list, planned.remark, planned.joined) = (None, None, None, None);
         (planned.encoding, planned.container, planned.stream) = (None, None, None);
         (planned.historic, planned.persons) = (false, None);
+
         planned.fields.push(Self::PLANNED_AT.to_owned());
         Ok(planned)
     }
@@ -66,6 +70,7 @@ fn fields_of(rule: &Rule) -> Vec<&str> {
             Origin::Constant(_) | Origin::Citation(_) => {}
         }
     }
+
     if fields.is_empty() {
         fields.extend(rule.sources.iter().flat_map(|source| &source.when).map(|when| when.field.as_str()));
     }

@@ -95,13 +95,16 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
     let is_issue = table.get("kind").and_then(|kind| kind.get_ref().as_str()) == Some("licence_issued");
     let end_keys = ENDS.map(|(key, _)| key);
     only_keys(table, &[KEYS, if is_issue { &end_keys } else { &[] }].concat())?;
+
     let needed = |key| table.get(key).ok_or((text.len(), MappingFault::MissingKey { key }));
     let kinds: Vec<_> = target::KINDS.iter().map(|kind| (kind.row().name, *kind)).collect();
     let kind: Kind = name_of("kind", needed("kind")?, &kinds)?;
+
     let rules = rules_of(table, kind, false)?;
     let ends = ends_of(table, kind, (needed("body")?, &rules))?;
     let former_rules = table.get("former").map_or(Ok(Vec::new()), |value| former_rules_of(value, kind))?;
     let only = table.get("only").map_or(Ok(Vec::new()), conditions)?;
+
     let all =
         rules.iter().chain(former_rules.iter().flatten()).chain(ends.iter().flat_map(|(_, rules)| rules));
     let mut fields: Vec<String> = all.flat_map(|rule| &rule.sources).flat_map(Source::reads).collect();
@@ -110,7 +113,9 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
     fields.extend(each.clone());
     fields.sort_unstable();
     fields.dedup();
-    let (stream, container) = (table.get("stream"), table.get("container"));
+
+    let stream = table.get("stream");
+    let container = table.get("container");
     if let Some(stream) = stream
         && (container.is_some_and(|value| boolean_of("container", value) == Ok(false))
             || table.get("format").is_some_and(|format| text_of("format", format) == Ok("csv")))
@@ -120,6 +125,7 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
                 .to_owned();
         return Err((stream.span().start, MappingFault::Contradiction(what)));
     }
+
     let mapping = Mapping {
         name: text_of("name", needed("name")?)?.to_owned(),
         digest: Suite::Blake3.hash(&[text.as_bytes()]),
@@ -167,6 +173,7 @@ fn ends_of(
     if !licence::is_decision(kind) {
         return Ok(ends);
     }
+
     for key in ["refused", "each", "former"] {
         if let Some(value) = table.get(key) {
             let what = format!("`{key}` does not apply to licences: remove it");
@@ -174,9 +181,11 @@ fn ends_of(
         }
     }
     licence::check_rules(target::body_targets(kind), rules).map_err(|fault| (body.span().start, fault))?;
+
     for (key, kind) in ENDS {
         let Some(value) = table.get(key) else { continue };
-        let (targets, mut rules) = (target::end_targets(kind), Vec::new());
+        let targets = target::end_targets(kind);
+        let mut rules = Vec::new();
         rules_below(key, value, "", (targets, false), &mut rules)?;
         licence::check_rules(targets, &rules).map_err(|fault| (value.span().start, fault))?;
         ends.push((kind, rules));
@@ -234,6 +243,7 @@ fn with_former_versions(mut mapping: Mapping, former_rules: Vec<Vec<Rule>>) -> M
     // Tags do not identify a row, so their sources are kept apart, and their former ones do not matter.
     let has_tags = |rule: &Rule| matches!(rule.target.slot, Slot::Tags(_));
     mapping.persons = mapping.rules.iter().position(has_tags).map(|at| mapping.rules.remove(at));
+
     let mut earlier = mapping.clone();
     let undo = |mut rules: Vec<Rule>| {
         rules.retain(|rule| !has_tags(rule));
@@ -329,8 +339,11 @@ fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
     let table = table_of(target.path, value)?;
     let end_keys: &[&str] = if matches!(target.slot, Slot::End(_)) { &["no_end"] } else { &[] };
     only_keys(table, &[SOURCE_KEYS, TIME_KEYS, end_keys].concat())?;
+
     let at = value.span().start;
-    let (origin, conversion) = (origin(target, table, at)?, conversion(target, table, at)?);
+    let origin = origin(target, table, at)?;
+    let conversion = conversion(target, table, at)?;
+
     if let (Some(names), Origin::Constant(_), Some(constant)) =
         (target.slot.names(), &origin, table.get("constant"))
     {
@@ -342,9 +355,12 @@ fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
         let what = format!("`{}`: the ledger never takes `{text}`: {error}", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
+
     let refused = table.get("refused").map(refused).transpose()?;
     let has_tags = matches!(target.slot, Slot::Tags(_));
-    if has_tags && (matches!(origin, Origin::Constant(_)) || refused.as_ref().is_some_and(|it| *it != EMPTY))
+    if has_tags
+        && (matches!(origin, Origin::Constant(_))
+            || refused.as_ref().is_some_and(|template| *template != EMPTY))
     {
         let what = format!("`{}`: use `field` or `template`, and no `refused` other than \"\"", target.path);
         return Err((at, MappingFault::Contradiction(what)));
@@ -353,17 +369,20 @@ fn source(target: &Target, value: &Value<'_>) -> Located<Source> {
         let what = format!("`{}`: `refused` belongs to texts", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
+
     let each = table.get("each").map(|value| text_of("each", value)).transpose()?;
     let is_list = matches!(target.slot, Slot::Texts(_)) || has_tags && target.path != target::HOLDER_TAG;
     if each.is_some() && !is_list {
         let what = format!("`{}`: `each` belongs to lists", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
+
     let free_text = table.get("free_text").map(|value| text_of("free_text", value)).transpose()?;
     if free_text.is_some() && target.path != target::PURPOSE {
         let what = format!("`{}`: `free_text` belongs to `purpose`", target.path);
         return Err((at, MappingFault::Contradiction(what)));
     }
+
     let is_set = |key| table.get(key).map_or(Ok(false), |value| boolean_of(key, value));
     Ok(Source {
         free_text: free_text.map(str::to_owned),
@@ -386,6 +405,7 @@ fn refused(value: &Value<'_>) -> Located<Template> {
 
 fn origin(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Origin> {
     let mut origins = Vec::new();
+
     if let Some(value) = table.get("constant") {
         origins.push(Origin::Constant(constant(value)?));
     }
@@ -406,6 +426,7 @@ fn origin(target: &Target, table: &DeTable<'_>, at: usize) -> Located<Origin> {
     if let Some(value) = table.get("cite") {
         origins.push(Origin::Citation(text_of("cite", value)?.to_owned()));
     }
+
     let cites = matches!(origins.first(), Some(Origin::Citation(_) | Origin::GrantedTo(_)));
     match origins.pop() {
         Some(origin) if origins.is_empty() && cites == matches!(target.slot, Slot::Leaf(_)) => Ok(origin),
@@ -488,8 +509,10 @@ fn condition(value: &Value<'_>) -> Located<Condition> {
     let table = table_of("when", value)?;
     only_keys(table, &["field", "equals", "present", "and"])?;
     let needed = |key| table.get(key).ok_or((value.span().start, MappingFault::MissingKey { key }));
+
     let field = text_of("field", needed("field")?)?.to_owned();
     let and = table.get("and").map(condition).transpose()?.map(Box::new);
+
     if let Some(present) = table.get("present") {
         if table.contains_key("equals") {
             let what = "a condition has either `equals` or `present`".to_owned();
@@ -497,6 +520,7 @@ fn condition(value: &Value<'_>) -> Located<Condition> {
         }
         return Ok(Condition { field, and, test: Test::Present(boolean_of("present", present)?) });
     }
+
     let equals = needed("equals")?;
     let one = std::slice::from_ref(equals);
     let equals = equals.get_ref().as_array().map_or(one, |list| &**list).iter();
@@ -548,11 +572,13 @@ fn boolean_of(key: &str, value: &Value<'_>) -> Located<bool> {
 fn zone_of(value: &Value<'_>) -> Located<Zone> {
     let part = |text: &str| (text.len() == 2).then(|| text.parse::<i32>().ok()).flatten();
     let text = text_of("offset", value)?;
+
     let (sign, rest) = if let Some(rest) = text.strip_prefix('-') { (-1, rest) } else { (1, text) };
     let parts = rest.strip_prefix('+').unwrap_or(rest).split_once(':');
     let parts = parts.and_then(|(hours, minutes)| Some((part(hours)?, part(minutes)?)));
     let parts = parts.filter(|(_, minutes)| *minutes < 60);
     let offset = parts.and_then(|(hours, minutes)| FixedOffset::east_opt(sign * (hours * 60 + minutes) * 60));
+
     let zone = offset.map(Zone::Offset).or_else(|| text.parse().ok().map(Zone::Named));
     let expected = "an offset from UTC such as \"+08:00\", or a zone such as \"Europe/Tallinn\" where clocks are changed for summer";
     zone.ok_or_else(|| wrong_type("offset", value, expected))

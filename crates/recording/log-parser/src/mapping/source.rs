@@ -150,7 +150,9 @@ impl Rule {
         self.sources.iter().any(|source| {
             matches!(&source.origin, Origin::Constant(constant) if constant == text)
                 || source.free_text.as_deref() == Some(text)
-                || source.substitutes(self.target, default).any(|it| !it.has_field() && it.literals() == text)
+                || source
+                    .substitutes(self.target, default)
+                    .any(|substitute| !substitute.has_field() && substitute.literals() == text)
         })
     }
 
@@ -167,6 +169,7 @@ impl Rule {
                 || source.optional && matches!(source.value(fields, import), Err((_, RowFault::Missing)));
             source.when.as_ref().is_none_or(|condition| condition.matches(fields)) && !is_skipped()
         };
+
         let is_refused = |source: &Source, template: &Template, probe: &str| {
             let present = template.fields().filter(|name| fields.get(name).is_some());
             let row = present.map(|name| (name.to_owned(), Value::from(probe))).collect();
@@ -176,6 +179,7 @@ impl Rule {
             });
             !is_set || record::check(&record, None).is_err_and(|error| error.field == field)
         };
+
         self.sources.iter().find(applies).is_some_and(|source| match &source.origin {
             Origin::Constant(_) => true,
             Origin::Template(template) => {
@@ -200,6 +204,7 @@ impl Rule {
             if source.when.as_ref().is_some_and(|condition| !condition.matches(fields)) {
                 continue;
             }
+
             let instead =
                 substitute.and_then(|(number, default)| source.substitutes(self.target, default).nth(number));
             let value = match source.value(fields, import) {
@@ -213,6 +218,7 @@ impl Rule {
                 (_, Some(template)) => filled(template, fields).map(Cow::Owned),
                 (value, None) => value,
             };
+
             match value {
                 Ok(value) => match source.set(self.target, &value, (fields, import), record, notes) {
                     Err(RowFault::NoGrant) if source.optional => was_absent = true,
@@ -359,6 +365,7 @@ impl Source {
             notes.is_respelled |= text != raw;
             Ok(text.into_owned())
         };
+
         match target.slot {
             Slot::Text(set) => {
                 set(record, spelled(value)?);
@@ -390,6 +397,7 @@ impl Source {
                         return Err(RowFault::NoOwner { leaf });
                     }
                 }
+
                 let (grants, cited) = found.ok_or(RowFault::NoGrant)?;
                 let (fit, leaf) = cited?;
                 notes.is_covered = fit >= Fit::Backdated;

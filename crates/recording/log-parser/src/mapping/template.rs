@@ -55,6 +55,7 @@ impl Template {
                 other => parser.literal.push(other),
             }
         }
+
         parser.finish().map_err(|what| MappingFault::Template { what, column: text.chars().count() })
     }
 

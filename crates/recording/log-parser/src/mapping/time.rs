@@ -127,6 +127,7 @@ impl TimeRule {
         if has(|item| *item == Item::Error) {
             return Some("a pattern such as \"%d.%m.%Y %H:%M:%S\"");
         }
+
         let is_time_of_day = |item: &Item<'_>| {
             use Numeric::{Hour, Hour12, Minute, Nanosecond, Second};
             matches!(
@@ -135,11 +136,13 @@ impl TimeRule {
                     | Item::Fixed(Fixed::LowerAmPm | Fixed::UpperAmPm)
             )
         };
+
         // Replace offset specifiers by ones that can be both formatted and parsed.
         let offsets = [("%#z", "%z"), ("%:::z", "%:z"), ("%::z", "%:z")];
         let writable = offsets.iter().fold(pattern.to_owned(), |text, (from, to)| text.replace(from, to));
         let mut written = String::new();
         write!(written, "{}", DateTime::from_timestamp_millis(LIKELY_FROM_MS)?.format(&writable)).ok()?;
+
         let has_zone =
             matches!(self.zone, Some(Zone::Named(_))) || DateTime::parse_from_str(&written, pattern).is_ok();
         if has(|item| *item == Item::Fixed(Fixed::TimezoneName)) && !has_zone {
@@ -148,6 +151,7 @@ impl TimeRule {
                  zone, such as \"Europe/Tallinn\"",
             );
         }
+
         let is_day_or_month = matches!(self.precision, Some(Precision::Day | Precision::Month));
         match (Self { zone: Some(Zone::Named(Tz::UTC)), ..self.clone() }).parse_text(&written) {
             Ok(ParsedTime { precision: Precision::Day, .. }) if has(is_time_of_day) && !is_day_or_month => {
@@ -175,6 +179,7 @@ impl TimeRule {
         if self.pattern.is_none() && is_rounded_time(text) {
             return Err(RowFault::RoundedTime);
         }
+
         let number = if self.pattern.is_none() { decimal(text) } else { None };
         let (ms, precision, or_later) = match number {
             Some(number) => {
@@ -187,6 +192,7 @@ impl TimeRule {
                 (Some(time.timestamp_millis()), precision, or_later)
             }
         };
+
         let precision = self.precision.unwrap_or(precision);
         let zone = self.zone.unwrap_or(Zone::Offset(Utc.fix()));
         let expected = match number {
@@ -204,6 +210,7 @@ impl TimeRule {
             })
             .filter(|(from, until)| from.timestamp_millis() >= 0 && until.year() < 10_000)
             .ok_or(RowFault::OutOfRange { expected })?;
+
         let at = |time: DateTime<FixedOffset>| u64::try_from(time.timestamp_millis()).unwrap_or_default();
         let until_ms = match precision {
             Precision::Millisecond if or_later.is_zero() => 0,
@@ -232,9 +239,11 @@ impl TimeRule {
             [] => (LOCAL, DATES),
             own => (own, own),
         };
+
         if let Some(time) = DateTime::parse_from_rfc3339(text).ok().filter(|_| own.is_none()) {
             return Ok(ParsedTime { time, precision: Precision::Millisecond, or_later: TimeDelta::zero() });
         }
+
         let with_zone = |(items, precision): &(Vec<Item<'_>>, Precision)| {
             let mut parsed = Parsed::new();
             parse(&mut parsed, text, items.iter()).ok()?;
@@ -249,6 +258,7 @@ impl TimeRule {
         {
             return Ok(zoned);
         }
+
         let local = local.iter().find_map(|pattern| {
             Some((NaiveDateTime::parse_from_str(text, pattern).ok()?, precision(pattern)))
         });
@@ -258,6 +268,7 @@ impl TimeRule {
             .or_else(|| Some((dates.iter().find_map(day)?.and_time(NaiveTime::MIN), Precision::Day)))
             .or_else(|| Some((month()?.and_time(NaiveTime::MIN), Precision::Month)))
             .ok_or(RowFault::NoTime)?;
+
         let is_day = matches!(precision, Precision::Day | Precision::Month);
         match self.zone.ok_or(RowFault::NoZone)?.local(time) {
             MappedLocalTime::Single(time) => Ok(ParsedTime { time, precision, or_later: TimeDelta::zero() }),
@@ -294,6 +305,7 @@ impl Precision {
         let time = zone.at(time);
         let local = time.naive_local();
         let midnight = local.date().and_time(NaiveTime::MIN);
+
         let (from, until) = match self {
             Self::Millisecond => return Some((time, time)),
             Self::Second => {
@@ -310,6 +322,7 @@ impl Precision {
                 (from, from.checked_add_months(Months::new(1))?)
             }
         };
+
         let is_day_or_month = matches!(self, Self::Day | Self::Month);
         let at = |local: NaiveDateTime| match zone.local(local) {
             MappedLocalTime::Single(time) | MappedLocalTime::Ambiguous(time, _) if is_day_or_month => {
@@ -323,6 +336,7 @@ impl Precision {
             // A span shorter than an hour has one offset.
             _ => local.and_local_timezone(*time.offset()).single(),
         };
+
         Some((at(from)?, at(until)?))
     }
 }
@@ -340,12 +354,14 @@ fn decimal(text: &str) -> Option<(i128, i128)> {
         // An exponent, as some programs write large numbers.
         return decimal(&text.parse::<f64>().ok()?.to_string());
     }
+
     let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
     let is_number = |digits: &str| !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
     let digits = whole.strip_prefix('-').unwrap_or(whole);
     if !is_number(digits) || !is_number(fraction) || digits.len() > 30 {
         return None;
     }
+
     let billionths = fraction.bytes().chain(std::iter::repeat(b'0')).take(9);
     let billionths = billionths.fold(0, |sum, digit| 10 * sum + i128::from(digit - b'0'));
     Some((whole.parse().ok()?, billionths))

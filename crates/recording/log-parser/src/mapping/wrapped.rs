@@ -19,6 +19,7 @@ impl Mapping {
         if !line.trim_ascii_start().starts_with(b"{") || self.have_log() || self.reads_container_log() {
             return None;
         }
+
         let Wrapper { log } = serde_json::from_slice(line).ok()?;
         let may_be_row = match &self.format {
             Format::Text(row) => row.is_match(line.trim_ascii_end()),
@@ -28,6 +29,7 @@ impl Mapping {
                 self.fields.iter().filter(|field| fields.get(field).is_some()).count() > 1
             }
         };
+
         Some(log.trim_end().to_owned()).filter(|log| !may_be_row && !log.contains('\n'))
     }
 }

@@ -49,7 +49,8 @@ impl Rows {
 
     /// Whether a container wrote the line to a stream other than the mapping's `stream`.
     pub(super) fn is_in_other_stream(&self) -> bool {
-        let (rows, stream) = (self.mapping.stream, self.texts.origin.stream);
+        let rows = self.mapping.stream;
+        let stream = self.texts.origin.stream;
         // Rows in a rejects file do not keep their original stream.
         rows.is_some() && stream.is_some() && rows != stream && !self.is_rejects_file()
     }
@@ -96,6 +97,7 @@ impl Rows {
                     Some(false) => &[],
                     _ => cell,
                 });
+
                 let cells: Vec<&[u8]> = cells.collect();
                 let is_padded = |cell: &&[u8]| cell.ends_with(&[0]);
                 let is_truncated = cells.last().is_some_and(|last| last.ends_with(&[0, 0]))
@@ -109,6 +111,7 @@ impl Rows {
             }
             (None, _) => without_padding(raw).contains(&0),
         };
+
         match has_nul {
             true => Err(RowFault::NulBytes),
             false if self.has_row_in_cell() => Err(RowFault::RowInCell),
@@ -130,14 +133,17 @@ impl Rows {
     /// a cell forge rows. So they are rejected, unless the mapping sets `quotes`, which makes them a cell.
     fn has_row_in_cell(&self) -> bool {
         let Some(table) = self.texts.table().filter(|_| self.mapping.quotes.is_none()) else { return false };
-        let (text, is_end) = (self.texts.text(), |byte: &u8| matches!(byte, b'\r' | b'\n'));
+        let text = self.texts.text();
+        let is_end = |byte: &u8| matches!(byte, b'\r' | b'\n');
         if !text.iter().any(is_end) {
             return false;
         }
+
         // A cell seldom ends with a separator, so a quote after one probably opens another row's cell.
         let last = text.rsplit(is_end).next().unwrap_or_default();
         let quote = last.iter().position(|byte| *byte == b'"').unwrap_or(0);
         let opens_cell = quote > 0 && last[quote - 1] == table.separator;
+
         let mut table = table.without_quotes();
         let is_row = |line: &[u8]| {
             table.begin();
@@ -146,6 +152,7 @@ impl Rows {
                 |fields: Fields| self.mapping.record(&fields, &self.import, &mut Vec::new(), false).is_ok();
             is_whole && self.cells(&table, Spelling::Current).is_ok_and(is_record)
         };
+
         let lines: Vec<bool> = text.split(is_end).map(is_row).collect();
         // The first line looks like a row if the cell is last in its row, and the last line if it is first.
         matches!(

@@ -45,6 +45,7 @@ impl Header {
             if mapping.is_remark(texts.text()) {
                 continue;
             }
+
             let cells: Vec<Vec<u8>> = texts.columns().into_iter().flatten().map(<[u8]>::to_vec).collect();
             match found.and_then(|()| Self::of(&cells, texts, mapping, import)) {
                 // A data row above the header is not a title, and skipping it would lose it.
@@ -62,6 +63,7 @@ impl Header {
                 Err(_) => break,
             }
         }
+
         if titles.len() > TITLE_ROWS_MAX {
             Self::refuse_further_down(file, texts, mapping, import)?;
         }
@@ -96,6 +98,7 @@ impl Header {
         let wanted = mapping.fields();
         let exact =
             |cell: &[u8]| wanted.iter().find(|name| name.as_bytes() == cell).cloned().unwrap_or_default();
+
         let exact_names: Vec<String> = cells.iter().map(|cell| exact(cell)).collect();
         let mut names = exact_names.clone();
         for name in wanted.iter().filter(|name| !exact_names.contains(name)) {
@@ -105,9 +108,11 @@ impl Header {
                 }
             }
         }
+
         if wanted.iter().any(|name| names.iter().filter(|found| *found == name).count() > 1) {
             return Err(RowFault::WrongType { expected: "a header with unique column names" });
         }
+
         let lacking: Vec<&String> = wanted.iter().filter(|name| !names.contains(name)).collect();
         // ASCII is the same in almost every encoding, so a wrong encoding can hide only other column names.
         if texts.is_garbled && lacking.iter().any(|name| !name.is_ascii()) {
@@ -116,18 +121,22 @@ impl Header {
         if lacking.len() == wanted.len() {
             return Err(RowFault::NoColumn);
         }
+
         // A misspelled column of end dates would make every licence valid permanently.
         if let Some(name) = lacking.first().filter(|_| mapping.is_for_licences()) {
             return Err(RowFault::MissingLicenceColumn { name: (*name).clone() });
         }
+
         let filled =
             names.iter().filter(|name| !name.is_empty()).map(|name| (name.clone(), Value::from("1")));
         if let Some(name) = mapping.missing(&filled.collect(), import) {
             return Err(RowFault::MissingColumn { name });
         }
+
         let warn =
             |name: &String| format!("the header has no column `{name}`, so that is absent from every row");
         let warnings = lacking.into_iter().map(warn).collect();
+
         let legacy = texts.table().and_then(|table| table.as_legacy(texts.text()));
         let exact_names = legacy.map_or(exact_names, |table| table.columns().map(exact).collect());
         Ok(Self { text: without_end(&texts.raw).to_vec(), names, exact_names, warnings })

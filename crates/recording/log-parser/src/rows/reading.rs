@@ -91,8 +91,8 @@ impl Rows {
 
     /// Builds the `Row` for one record of the current row.
     pub(super) fn row(&self, reading: Reading, number: u64, is_unfinished: bool) -> Row {
-        let (Reading { record, end, refused_id, formers, uncited, untagged, notes, .. }, at) =
-            (reading, self.texts.at);
+        let Reading { record, end, refused_id, formers, uncited, untagged, notes, .. } = reading;
+        let at = self.texts.at;
         let unwritable = uncited
             .or(untagged)
             .map(|(field, fault)| Box::new(RowError { file: self.file.clone(), at, field, fault }));
@@ -117,6 +117,7 @@ impl Rows {
     pub(super) fn readings(&self, fields: &Fields, is_garbled: bool) -> Result<Vec<Reading>, Fault> {
         let mut readings = self.items(&self.mapping, fields, self.import.rules, is_garbled)?;
         let mut is_plain = reads_alike(&self.mapping, fields, &readings);
+
         let is_needed = self.has_formers || self.mapping.needs_grants();
         let earlier = is_needed.then(|| self.earlier(&self.mapping, fields, &readings, is_garbled));
         for earlier in earlier.unwrap_or_default() {
@@ -130,6 +131,7 @@ impl Rows {
                 reading.add_former(earlier, false);
             }
         }
+
         let newer = std::iter::once(&*self.mapping).chain(&self.mapping.former_versions);
         for (mapping, newer) in self.mapping.former_versions.iter().zip(newer).filter(|_| self.has_formers) {
             if is_plain && mapping.compares_plain_texts && mapping.agrees_with(newer, fields, &self.import) {
@@ -145,6 +147,7 @@ impl Rows {
                     .for_each(|(reading, former)| reading.add_former(former, false));
             }
         }
+
         let all = std::iter::once(&*self.mapping).chain(&self.mapping.former_versions);
         for mapping in all.filter(|mapping| self.has_formers && mapping.compares_decimal(fields)) {
             let mut as_texts = fields.clone();
@@ -152,12 +155,14 @@ impl Rows {
             let formers = self.items(mapping, &as_texts, self.import.rules, is_garbled).unwrap_or_default();
             readings.iter_mut().zip(formers).for_each(|(reading, former)| reading.add_former(former, true));
         }
+
         for reading in &mut readings {
             match self.mapping.tag(fields, &self.import, &mut reading.record, &mut reading.notes) {
                 Ok(has_omitted) => reading.replaced_values += u64::from(has_omitted),
                 Err(fault) => reading.untagged = Some(self.mapping.without_fallback(fault)),
             }
         }
+
         let mut decided = readings.iter_mut().filter(|reading| !reading.is_undecided());
         decided.find_map(|reading| reading.uncited.take()).map_or(Ok(readings), Err)
     }
@@ -174,12 +179,14 @@ impl Rows {
         if !may_have_differed(mapping, fields, current) {
             return Vec::new();
         }
+
         let has_serial_id = current.iter().any(|reading| reading.has_serial_id);
         let spellings = [
             has_serial_id.then_some(Spelling::Current),
             matches!(mapping.format, Format::Csv).then_some(Spelling::Trimmed),
             Some(Spelling::Verbatim),
         ];
+
         let read = |spelling| {
             let fields = self.fields_in(spelling).ok()?;
             self.items(mapping, &fields, RulesVersion::MEMBERSHIP, is_garbled).ok()
@@ -211,26 +218,34 @@ impl Rows {
         rules: RulesVersion,
         is_garbled: bool,
     ) -> Result<Reading, Fault> {
-        let (mut refused, mut formers, mut has_serial_id) = (Vec::new(), Vec::new(), false);
+        let mut refused = Vec::new();
+        let mut formers = Vec::new();
+        let mut has_serial_id = false;
+
         loop {
             let (mut record, mut notes) = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
             record.ledger_id = self.import.ledger_id.0.to_vec();
             record.submitter = self.import.submitter.0;
             let end = mapping.licence_end(fields, &self.import, &record, &notes)?;
             event::mark_missing_id(&mut record);
+
             let checked = record::check(&record, None).and_then(|()| {
                 record::check_rules(&record, RulesVersion::MEMBERSHIP).or_else(|_| {
                     has_serial_id = true;
                     record::check_rules(&record, rules)
                 })
             });
+
             let has_substitute =
                 |field: &str| mapping.has_substitute(field, &refused, &record, (fields, &self.import));
             let Err(error) = checked else {
                 let id = mapping.refused_id(&refused, (fields, &self.import), self.raw());
                 let refused_id = id.or_else(|| event::imitated_id(&record).map(String::into_bytes));
                 let variant = |record| Former { record, refused_id: refused_id.clone(), is_variant: true };
-                formers.extend(notes.other_purpose.take().map(|it| variant(with_purpose(&record, it))));
+                formers.extend(
+                    notes.other_purpose.take().map(|purpose| variant(with_purpose(&record, purpose))),
+                );
+
                 let repeats = mapping.repeats_person(fields, &record);
                 if let Some(field) = repeats.filter(|field| has_substitute(field)) {
                     // An import from before the mapping had tags recorded this field unchanged.
@@ -238,6 +253,7 @@ impl Rows {
                     refused.push(field.to_owned());
                     continue;
                 }
+
                 let uncited = mapping.cite(fields, &self.import, &mut record, &mut notes).err();
                 let replaced_values = mapping.count_replaced(&refused);
                 // Earlier rules accept a disability card's number, so the ledger may have the row.
@@ -256,6 +272,7 @@ impl Rows {
                     untagged: exposed.map(|error| mapping.refusal(error)),
                 });
             };
+
             if !has_substitute(&error.field) {
                 // For a serial number, the ledger's own message names the upgrade that it needs.
                 return Err(if has_serial_id {

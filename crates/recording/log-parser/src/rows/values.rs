@@ -15,7 +15,8 @@ impl Rows {
     }
 
     pub(super) fn fields_in(&self, spelling: Spelling) -> Result<Fields, RowFault> {
-        let (mapping, text) = (&self.mapping, self.texts.text());
+        let mapping = &self.mapping;
+        let text = self.texts.text();
         match &mapping.format {
             Format::JsonLines | Format::Json => object(without_padding(text), mapping.fields(), spelling),
             Format::Text(pattern) => captures(pattern, text, spelling),
@@ -47,11 +48,13 @@ impl Rows {
 
     /// The values of the row that `table` parsed last.
     pub(super) fn cells(&self, table: &CsvParser, spelling: Spelling) -> Result<Fields, RowFault> {
-        let (header, columns) = (&self.header, table.columns());
+        let header = &self.header;
+        let columns = table.columns();
         let names = if spelling == Spelling::Verbatim { &header.exact_names } else { &header.names };
         if columns.len() != names.len() {
             return Err(RowFault::ColumnCount { expected: names.len(), found: columns.len() });
         }
+
         let is_unquoted =
             |position: usize| table.unquoted_cells(self.texts.text()).get(position) == Some(&true);
         let mut is_respelled = table.has_spaced_quote || header.names != header.exact_names;
@@ -67,6 +70,7 @@ impl Rows {
             // Databases export a null as `\N`. In quotes it is text.
             Ok(if text == r"\N" && is_unquoted(position) { Value::Null } else { Value::from(text) })
         };
+
         // An unmapped column has no name here, and is never decoded.
         let named = names.iter().zip(columns).enumerate().filter(|(_, (name, _))| !name.is_empty());
         let cells = named.map(|(position, (name, column))| Ok((name.clone(), value(position, column)?)));

@@ -98,14 +98,15 @@ fn a_purpose_is_recorded_only_if_it_is_a_code_or_a_grant_names_it() {
         ("%E7%96", "text:withheld", "text:withheld"),
         ("%20", "unstated", "unstated"),
     ] {
-        let [before, after] = [&[][..], &[grant(1, 1)]].map(|it| row(PROVIDER, it, json!({"purpose": sent})));
+        let [before, after] =
+            [&[][..], &[grant(1, 1)]].map(|grants| row(PROVIDER, grants, json!({"purpose": sent})));
         assert_eq!(
             [&access(&before.record).purpose, &access(&after.record).purpose],
             [without_grant, with_grant]
         );
         // A grant that is recorded later must not make the row a new one.
         let is_variant = |row: &Row, purpose: &str| {
-            row.formers.iter().any(|it| it.is_variant && access(&it.record).purpose == purpose)
+            row.formers.iter().any(|former| former.is_variant && access(&former.record).purpose == purpose)
         };
         assert!(
             without_grant == with_grant
@@ -127,8 +128,12 @@ fn a_status_is_a_number_and_a_row_without_one_is_reported() {
     for status in [json!(200.0), json!("200.00")] {
         let found = row(PROVIDER, &[], json!({"status": status}));
         assert_eq!(found.record, whole);
-        let failed = found.formers.iter().filter(|it| access(&it.record).outcome() == Outcome::Failed);
-        assert!(failed.into_iter().any(|it| it.is_variant), "release 0.3.0 recorded it as failed");
+        let failed =
+            found.formers.iter().filter(|former| access(&former.record).outcome() == Outcome::Failed);
+        assert!(
+            failed.into_iter().any(|former| former.is_variant),
+            "release 0.3.0 recorded former as failed"
+        );
     }
     for status in [Value::Null, json!("")] {
         let error = read(PROVIDER, &[], &line(json!({"status": status}))).unwrap().unwrap_err().to_string();
@@ -195,7 +200,7 @@ fn a_provider_cannot_move_a_consumer_to_a_spent_quota_or_another_partys_grant() 
     let served = json!({"check": check("deny", 2, -10_000, 1)});
     let limited = decoy(AuthorisationGranted { quota_rows: 1, ..terms(1) });
     let allowances = row(CONSUMER, &[grant(1, 1), limited], served.clone()).allowances;
-    assert_eq!(Vec::from_iter(allowances.iter().map(|it| it.leaf.0)), [2, 1]);
+    assert_eq!(Vec::from_iter(allowances.iter().map(|allowance| allowance.leaf.0)), [2, 1]);
     let processed = decoy(AuthorisationGranted { processor: "user:ann".to_owned(), ..terms(1) });
     let grants = [grant(1, 1), processed.for_processor(&["user:ann".to_owned()])];
     assert_eq!(claim(&row(CONSUMER, &grants, served)).0, Some(1));
@@ -213,7 +218,10 @@ fn traefiks_own_rejections_are_skipped_and_an_upgraded_connection_is_served() {
     };
     assert_eq!([0, 400, 404, 421, 500].map(|status| logged(status, "")), [None; 5]);
     assert_eq!(logged(403, ""), Some(Outcome::Refused));
-    assert_eq!([0, 400].map(|it| logged(it, "http://b")), [Outcome::Succeeded, Outcome::Failed].map(Some));
+    assert_eq!(
+        [0, 400].map(|status| logged(status, "http://b")),
+        [Outcome::Succeeded, Outcome::Failed].map(Some)
+    );
 }
 
 #[test]

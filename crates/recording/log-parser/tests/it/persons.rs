@@ -142,7 +142,11 @@ fn nothing_that_a_caller_sends_about_persons_keeps_its_row_out() {
         // A row that was recorded before the mapping had tags is recognised.
         let records = found.formers.into_iter().map(|former| former.record).chain([found.record]);
         let untagged = row(&plain, fields).record;
-        assert!(records.map(|it| event::without_tags(&it).unwrap_or(it)).any(|it| it == untagged));
+        assert!(
+            records
+                .map(|record| event::without_tags(&record).unwrap_or(record))
+                .any(|record| record == untagged)
+        );
     }
 }
 
