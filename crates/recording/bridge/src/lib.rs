@@ -6,6 +6,31 @@
 //! check allows a request only on a member's verdict without flags.
 //!
 //! Must never: buffer rows for a shipper, cache a verdict, or log a row's content.
+//!
+//! # Design
+//!
+//! The bridge identifies and looks up rows with the importer's code, so neither writes a row that the other
+//! has written. With a shared state directory, the two take turns by a file lock. If they run on different
+//! machines and both submit a row, the ledger skips the second copy ("Rows from logs" in
+//! `docs/reference/rules.md`).
+//!
+//! For each context, one task does all the writing (`writer.rs`):
+//!
+//! 1. It looks up the waiting rows, in an answer that covers its own last write.
+//! 2. It flushes the records that the ledger lacks to the file `pending`.
+//! 3. It sends them until they are cosigned or have expired, also after a restart.
+//!
+//! The task never abandons a submission. An abandoned one could commit after a later lookup had missed its
+//! rows, which would then be written twice. Every lookup therefore sees all rows that the bridge has written,
+//! and the bridge needs no deduplication window.
+//!
+//! The bridge uses no streams. The ledger treats an old stream position as a duplicate without comparing the
+//! content, which would lose rows.
+//!
+//! A row that cited an outdated grant would be flagged permanently, so the bridge keeps its list of grants
+//! current (`grants.rs`). Before it maps a body, and also every second, it reads the ledger's counts of
+//! records by kind. If they show new authorisation records, it reads only those. After a new governance
+//! record, it reads all authorisation records again.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 

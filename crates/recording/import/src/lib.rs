@@ -4,6 +4,58 @@
 //! written is reported. `docs/import.md` describes how rows are recognised.
 //!
 //! The engine prints nothing, and `muniment-log-parser` does all parsing.
+//!
+//! # Design
+//!
+//! The importer recognises rows by their content, which it compares with its bureau's records in the ledger
+//! (`recognise.rs`). Simpler designs fail:
+//!
+//! | Identifying a row by | Fails because |
+//! |---|---|
+//! | file name or inode, and position | both change when a log is rotated, compressed or copied |
+//! | the file's first row | two logs can begin alike |
+//! | counting equal rows across files | a rotation can split the equal rows of one second |
+//! | hashes in a state directory | losing the directory duplicates everything |
+//! | a request ID derived from the row | the ledger remembers IDs for two minutes, and imports take longer |
+//! | a sequence number derived from the row | sequences must be dense, and only the last 256 are compared |
+//! | queries alone | they are too slow for large logs, and cannot find where a log without IDs continued |
+//!
+//! ## Recognising a row
+//!
+//! A row is identified by the record that its mapping makes of it, without the cited grant and the subject
+//! tags. The same row may have given a different record under an earlier release, an earlier rules version or
+//! a mapping's `former` sources (`mappings/README.md`). So `rows/reading.rs` in `muniment-log-parser` makes
+//! those records too, and the importer looks for each of them.
+//!
+//! The importer stores what else it needs in each record's blind, encrypted with the import key:
+//!
+//! - **For a row with an exchange ID**, the blind identifies the mapping that wrote the record. Without that,
+//!   a record that today's mapping wrote for one row could pass for the earlier form of another row, which
+//!   would then be skipped.
+//! - **For a row without an ID**, the blind holds 8 bytes of a keyed hash of the file up to that row. In a
+//!   file's first 256 rows, it holds 8 more for the previous row. Those show where two files that begin alike
+//!   diverge.
+//!
+//! The ledger itself thus remembers where each row came from. The local file `import.cache` only saves
+//! reading the bureau's records again, and can always be rebuilt.
+//!
+//! Licences take a separate path, which `licences.rs` explains. Each path keeps a table on disk, with a
+//! cursor at the last leaf that it has read (`cache.rs`). If an import is killed, an undo log restores the
+//! table's last complete state.
+//!
+//! ## Streams and small imports
+//!
+//! A file's rows go to a stream whose name is a keyed hash of the first row. The hash is reduced to 4,096
+//! possible names, so that hourly logs do not exhaust the ledger's stream limit (`docs/reference/limits.md`).
+//!
+//! A small import of rows with IDs looks them up with queries, instead of reading the cache (`history.rs`).
+//! Queries do not show where a stream ends, so such an import writes to separate streams. It starts at the
+//! position 2^32 + 4,096 × the tree size. A small import has at most 4,096 rows, and any earlier one that
+//! wrote something began at a smaller tree size, so these positions are unused. Members refuse the positions
+//! that belong to larger trees, so nobody can take them in advance.
+//!
+//! The rules do not flag the gaps in such a stream. They also skip a row that another writer recorded after
+//! the lookup.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
