@@ -8,7 +8,7 @@ use muniment_client::Client;
 use muniment_findings_cache::{Follower, Need, Progress, WithStore};
 use muniment_io::UsageError;
 use muniment_proto::header::Freshness;
-use muniment_reader::{Ledger, Proof, Source as _};
+use muniment_reader::{Ledger, Proof};
 
 use crate::Observer;
 use crate::directory::ExportDir;

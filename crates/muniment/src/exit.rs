@@ -73,35 +73,22 @@ impl Exit {
 
     /// The code of an error that ended a command.
     pub(crate) fn of(error: &anyhow::Error) -> Self {
-        let class = (cause(error).map(muniment_client::Error::class))
-            .or_else(|| cause(error).map(muniment_client::QueryError::class))
-            .or_else(|| cause(error).map(muniment_sharing::Error::class))
-            .or_else(|| cause(error).map(muniment_findings::RequestError::class))
-            .or_else(|| cause(error).map(muniment_evidence::Error::class))
-            .or_else(|| cause(error).map(muniment_console::Error::class))
-            .or_else(|| cause(error).map(muniment_reader::Error::class));
-        if let Some(class) = class {
-            return Self::of_class(class);
+        let is_closed = |error: &io::Error| error.kind() == io::ErrorKind::BrokenPipe;
+        let is_import_unread = matches!(cause(error), Some(ImportError::Io(error)) if is_closed(error));
+        if is_import_unread || error.downcast_ref().is_some_and(is_closed) {
+            return Self::OutputClosed;
         }
 
+        if let Some(class) = class_of_library(error) {
+            return Self::of_class(class);
+        }
         if error.is::<Missing>() {
             return Self::NotFound;
         }
         if error.is::<Settled>() {
             return Self::Conflict;
         }
-        let is_closed = |error: &io::Error| error.kind() == io::ErrorKind::BrokenPipe;
-        if error.downcast_ref::<io::Error>().is_some_and(is_closed) {
-            return Self::OutputClosed;
-        }
-        match error.downcast_ref::<ImportError>() {
-            Some(ImportError::Io(error)) if is_closed(error) => return Self::OutputClosed,
-            Some(error) => return Self::of_class(error.class()),
-            None => {}
-        }
-        if let Some(error) = error.downcast_ref::<muniment_bridge::BridgeError>() {
-            return Self::of_class(error.class());
-        }
+
         if error.is::<UsageError>()
             || error.is::<muniment_findings::Refusal>()
             || error.is::<muniment_client::OptionsError>()
@@ -113,6 +100,22 @@ impl Exit {
             Self::Other
         }
     }
+}
+
+/// The class of an error that comes from one of the libraries.
+fn class_of_library(error: &anyhow::Error) -> Option<Class> {
+    let classes = [
+        cause(error).map(ImportError::class),
+        cause(error).map(muniment_bridge::BridgeError::class),
+        cause(error).map(muniment_sharing::Error::class),
+        cause(error).map(muniment_findings::RequestError::class),
+        cause(error).map(muniment_evidence::Error::class),
+        cause(error).map(muniment_console::Error::class),
+        cause(error).map(muniment_reader::Error::class),
+        cause(error).map(muniment_client::QueryError::class),
+        cause(error).map(muniment_client::Error::class),
+    ];
+    classes.into_iter().flatten().next()
 }
 
 impl From<Exit> for ExitCode {

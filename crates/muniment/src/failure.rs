@@ -88,7 +88,7 @@ mod tests {
 
         let error = anyhow::Error::new(ImportError::Stopped { consequence: "stopped", source });
         assert_eq!((Exit::of(&error), message(&error)), (Exit::Undecidable, expected));
-        assert!(failed_call(&error).is_some());
+        assert!(call(&error).is_some());
 
         let closed = ImportError::Io(io::ErrorKind::BrokenPipe.into());
         assert_eq!(Exit::of(&closed.into()), Exit::OutputClosed);

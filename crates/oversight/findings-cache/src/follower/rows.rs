@@ -12,7 +12,6 @@ use muniment_findings::packing::Packed;
 use muniment_findings::sum::{Sign, Sum};
 use muniment_object_store::{FjallTable, Table as _, TableSnapshot};
 use muniment_reader::{Error, Result, Visit};
-use prost::Message as _;
 
 use crate::unanswered;
 

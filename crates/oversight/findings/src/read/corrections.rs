@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::StreamExt as _;
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, UnixMillis};

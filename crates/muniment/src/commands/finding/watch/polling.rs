@@ -11,7 +11,7 @@ use muniment_core::{BureauNumber, UnixMillis};
 use muniment_findings::Waiting;
 use muniment_findings_cache::{Need, WithStore};
 use muniment_io::{console, now};
-use muniment_reader::{Bureaus, Source as _};
+use muniment_reader::Bureaus;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 

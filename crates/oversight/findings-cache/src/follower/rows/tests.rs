@@ -3,9 +3,10 @@
 use muniment_core::leaf::Content;
 use muniment_core::v1::{Record, Time};
 use muniment_core::{Blind, BureauNumber, Hash, RetentionClass, RulesVersion, Stub, UnixMillis, Verdict};
-use muniment_findings::exchanges::SPAN_DAYS_MAX;
+use muniment_findings::exchanges::{Days, SPAN_DAYS_MAX};
 use muniment_findings::reports::Uses;
 use muniment_reader::DAY_MS;
+use prost::Message as _;
 
 use super::*;
 use crate::follower::reach::Reach;

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use muniment_core::{BureauNumber, RulesVersion, UnixMillis};
 use muniment_findings::reports::{Selection, Shown};
 use muniment_findings_cache::{Cause, WithStore};
-use muniment_reader::Source as _;
 use serde_json::json;
 use tempfile::TempDir;
 
