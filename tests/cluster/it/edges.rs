@@ -1,51 +1,65 @@
-//! Tests that the dependencies between our crates match `docs/internals/architecture.md`.
+//! Tests that each crate uses only the folders that `docs/internals/architecture.md` allows it.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::process::Command;
 
-type Edges = BTreeMap<String, BTreeSet<String>>;
+use serde_json::Value;
+
+/// Each of these chains is in the order of use: a folder may use itself and those before it.
+const CHAINS: [&[&str]; 2] = [&["shared", "client", "recording", "oversight", "dev"], &["shared", "node"]];
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the tests lie in the project")
 }
 
-/// The table between the two marks of the document.
-fn documented() -> Edges {
-    let text = std::fs::read_to_string(root().join("docs/internals/architecture.md"))
-        .expect("the document is there");
-    let (_, after) = text.split_once("<!-- edges: begin -->").expect("the begin mark is there");
-    let (table, _) = after.split_once("<!-- edges: end -->").expect("the end mark is there");
-    let rows = table.lines().filter(|line| line.starts_with('|')).skip(2);
-    rows.map(|row| {
-        let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
-        (cells[0].to_owned(), cells[1].split_whitespace().map(str::to_owned).collect())
-    })
-    .collect()
+/// The folder of a library. `None` for a program, a test or a tool.
+fn folder_of(crate_dir: &Path) -> Option<&str> {
+    let within = crate_dir.strip_prefix(root().join("crates")).ok()?;
+    within.parent()?.to_str().filter(|folder| !folder.is_empty())
 }
 
-/// The normal and build dependencies on workspace members, from `cargo metadata`.
-fn actual() -> Edges {
+fn may_use(user: &str, used: Option<&str>) -> bool {
+    CHAINS.iter().any(|chain| {
+        let position = |folder: &str| chain.iter().position(|known| *known == folder);
+        matches!((used.and_then(position), position(user)), (Some(used), Some(user)) if used <= user)
+    })
+}
+
+fn packages() -> Vec<Value> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
         .args(["metadata", "--no-deps", "--offline", "--format-version", "1"])
         .current_dir(root())
         .output()
         .expect("cargo metadata runs");
-    let metadata: serde_json::Value = serde_json::from_slice(&output.stdout).expect("metadata is JSON");
-    let packages = metadata["packages"].as_array().expect("packages is a list");
-    let text = |value: &serde_json::Value| value.as_str().expect("names are text").to_owned();
-    packages
-        .iter()
-        .map(|package| {
-            let dependencies = package["dependencies"].as_array().expect("dependencies is a list");
-            let ours = dependencies.iter().filter(|d| d["path"].is_string() && d["kind"] != "dev");
-            (text(&package["name"]), ours.map(|d| text(&d["name"])).collect())
-        })
-        .collect()
+
+    let metadata: Value = serde_json::from_slice(&output.stdout).expect("metadata is JSON");
+    metadata["packages"].as_array().expect("packages is a list").clone()
 }
 
 #[test]
-fn the_edges_between_crates_are_those_of_the_architecture() {
-    assert_eq!(actual(), documented(), "left: Cargo, right: docs/internals/architecture.md");
+fn a_library_uses_only_its_own_folder_and_earlier_ones() {
+    assert!(!may_use("node", Some("client")) && !may_use("dev", Some("node")) && !may_use("dev", None));
+
+    let mut allowed = 0;
+    let mut forbidden = Vec::new();
+    for package in packages() {
+        let manifest = Path::new(package["manifest_path"].as_str().unwrap());
+        let Some(folder) = folder_of(manifest.parent().unwrap()) else { continue };
+
+        for dependency in package["dependencies"].as_array().unwrap() {
+            let Some(path) = dependency["path"].as_str().filter(|_| dependency["kind"] != "dev") else {
+                continue;
+            };
+
+            if may_use(folder, folder_of(Path::new(path))) {
+                allowed += 1;
+            } else {
+                forbidden.push(format!("{} uses {}", package["name"], dependency["name"]));
+            }
+        }
+    }
+
+    assert_eq!(forbidden, [""; 0]);
+    assert!(allowed > 0, "no library was found");
 }
