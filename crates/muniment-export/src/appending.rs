@@ -8,9 +8,8 @@ use muniment_core::tree::Frontier;
 use muniment_core::{Kind, Stub, Suite, Tree, TreeSize};
 use muniment_findings_cache::Followed as _;
 use muniment_proto::header::Freshness;
-use muniment_reader::Withholding;
+use muniment_reader::{DAY_MS, Withholding};
 
-use crate::DAY_MS;
 use crate::columnar::RowWriter;
 use crate::directory::Staged;
 use crate::exporter::Exporter;

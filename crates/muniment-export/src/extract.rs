@@ -58,7 +58,6 @@ impl<'a> Extract<'a> {
         self.present.end
     }
 
-    /// The bureaus' names.
     #[must_use]
     pub(crate) const fn bureaus(&self) -> &Bureaus {
         &self.present.governed.bureaus
@@ -83,7 +82,6 @@ impl<'a> Extract<'a> {
         listed.filter(|name| parties.owner(name) == Some(bureau)).collect()
     }
 
-    /// The caller's rights.
     #[must_use]
     pub(crate) fn rights(&self) -> ReadRights {
         let reads_all = self.present.audience.reads_all;
@@ -110,9 +108,6 @@ impl<'a> Extract<'a> {
     }
 
     /// The latest record that [may reveal](Self::may_reveal) earlier ones.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub(crate) async fn last_revealing(&self) -> anyhow::Result<Option<LeafIndex>> {
         let mut last = None;
         let mut note = |found: &LedgerRecord| {
@@ -148,9 +143,6 @@ impl<'a> Extract<'a> {
 
     /// Visits the readable records to which a correction among `leaves` applies, in no order, with their values at
     /// the end of that range. A record may come twice.
-    ///
-    /// # Errors
-    /// If a call or `visit` fails.
     pub(crate) async fn corrected(
         &self,
         leaves: Range<LeafIndex>,
@@ -165,9 +157,6 @@ impl<'a> Extract<'a> {
     }
 
     /// The readable records to which a confidential correction applies.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub(crate) async fn confidentially_corrected(&self) -> anyhow::Result<BTreeSet<LeafIndex>> {
         let (corrections, confidential) =
             self.corrections(self.end(), |_| true, |found| found.stub.confidential).await?;
@@ -224,9 +213,9 @@ impl<'a> Extract<'a> {
             return Ok(());
         }
 
-        let reader = Box::pin(Evaluator::open(self.ledger, self.present.now)).await?;
+        let evaluator = Box::pin(Evaluator::open(self.ledger, self.present.now)).await?;
         for targets in Vec::from_iter(targets).chunks(BATCH_RECORDS) {
-            let records = with_copies(&reader, targets).await?;
+            let records = with_copies(&evaluator, targets).await?;
             for found in records.values() {
                 self.check_readable(found)?;
                 corrections.add_target(found);
@@ -247,10 +236,10 @@ impl<'a> Extract<'a> {
 
 /// Some records with their retries and first reports, since a retry's correction applies to the first.
 async fn with_copies(
-    reader: &Evaluator<'_>,
+    evaluator: &Evaluator<'_>,
     leaves: &[LeafIndex],
 ) -> anyhow::Result<BTreeMap<LeafIndex, LedgerRecord>> {
-    let named = reader.get_all(leaves.to_vec()).await?;
+    let named = evaluator.get_all(leaves.to_vec()).await?;
     let contents = BTreeSet::from_iter(named.iter().filter_map(content));
 
     let mut records = BTreeMap::new();
@@ -260,7 +249,7 @@ async fn with_copies(
         }
         Ok(())
     };
-    reader.reports_stating_ids_of(&named, &mut add_copy).await?;
+    evaluator.reports_stating_ids_of(&named, &mut add_copy).await?;
 
     records.extend(named.into_iter().map(|found| (found.leaf, found)));
     Ok(records)

@@ -7,6 +7,17 @@
 //!
 //! Must never: export a blind, export a [`Sensitive`] value unless asked, apply a correction or judge a record
 //! itself, or write to a ledger.
+//!
+//! # Continuing an export
+//!
+//! A run reads consecutive proven leaves, and saves the tree's frontier with a checkpoint. The next run
+//! proves that this checkpoint is still part of the ledger's history, and continues from there.
+//!
+//! - The table `records` is divided by the day of acceptance. Acceptance times never decrease, so a late
+//!   report is appended, and changes no earlier file.
+//! - `muniment-reader` applies the corrections (see `extract.rs`), so that nobody has to repeat its rules in
+//!   SQL. A run that finds new corrections lists all corrections again, but fetches only the records that the
+//!   new ones change.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
@@ -27,8 +38,6 @@ pub use manifest::{Derived, Manifest, Part};
 pub use sensitive::{Included, Sensitive};
 pub use tables::other_fields;
 pub use verifier::{Verified, Verifier};
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 
 /// Is told what a long call is doing.
 pub trait Observer: Sync {

@@ -9,6 +9,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::verify::{Outcome, verify_checkpoint};
 use muniment_core::{LeafIndex, Stub};
 use muniment_io::UsageError;
+use muniment_reader::DAY_MS;
 
 use crate::appending::GrowingTree;
 use crate::columnar::Cell;
@@ -17,7 +18,7 @@ use crate::directory::{ExportDir, changed, damaged, read_strictly};
 use crate::manifest::{Part, VIEWS};
 use crate::tables::records::{COLUMNS, OCCURRED_AT, STUB, WITHHELD, stub_row};
 use crate::tables::views;
-use crate::{DAY_MS, Fault, Observer};
+use crate::{Fault, Observer};
 
 /// An export that is being verified. No run changes it meanwhile.
 pub struct Verifier<'a> {

@@ -193,17 +193,18 @@ impl Replies {
 
     fn check_views(&self, model: &Model, caller: u32, said: &Said) -> bool {
         let source = model.caller(caller);
-        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).expect("no text stops a reader");
+        let mut evaluator =
+            block_on(Evaluator::open(&source, UnixMillis(0))).expect("no text stops a reader");
         let records = [0, 1].map(|it| block_on(source.get(LeafIndex(self.claim + it))).expect("it is there"));
-        let views = block_on(reader.views(&records)).expect("no text stops a reader");
-        for case in reader.cases() {
+        let views = block_on(evaluator.views(&records)).expect("no text stops a reader");
+        for case in evaluator.cases() {
             assert_eq!(case.ground.as_ref(), said.cases.get(&case.leaf.0));
             let is_open_to_caller = case.accused() == Some(BureauNumber(caller)) && !case.is_confidential;
             assert!(caller == AUDITOR || is_open_to_caller, "it is disclosed: {case:?}");
         }
         for view in &views {
             said.check(view);
-            let words = view.in_words(&reader.bureaus).concat();
+            let words = view.in_words(&evaluator.bureaus).concat();
             assert!(!words.contains(char::is_control), "{words:?}");
         }
         let mut own = views[1].findings.iter().filter(|it| it.claimant.is_none());

@@ -37,13 +37,18 @@ const REPORTS: [Kind; 5] = [
     Kind::LicenceUsed,
 ];
 
+/// A new value for one field of an earlier record.
 #[derive(Clone, Debug)]
 pub struct Correction {
+    /// The correction's own leaf.
     pub leaf: LeafIndex,
+    /// It counts only if this bureau also submitted its target.
     pub submitter: BureauNumber,
+    /// When the ledger accepted it.
     pub accepted_at: UnixMillis,
     /// The path of the field, as the submitter wrote it.
     field: String,
+    /// The right value, as free text.
     pub value: String,
     reason: String,
     /// Whether some readers of the original cannot read it.
@@ -55,7 +60,8 @@ pub struct Correction {
 impl Correction {
     /// The field's path within the target's body, without any leading kind name.
     pub fn field_in(&self, target: &LedgerRecord) -> &str {
-        let within = self.field.strip_prefix(kind_name(target.stub.kind)).and_then(|it| it.strip_prefix('.'));
+        let within =
+            self.field.strip_prefix(kind_name(target.stub.kind)).and_then(|rest| rest.strip_prefix('.'));
         within.unwrap_or(&self.field)
     }
 
@@ -98,24 +104,29 @@ impl Corrections {
         if found.is_withheld() && found.stub.kind == Kind::Corrected.number() {
             self.last_withheld.insert(found.stub.submitter.0, found.stub.accepted_at);
         }
-        let Some(Body::Corrected(it)) = found.record.as_ref().and_then(|record| record.body.as_ref()) else {
-            return;
-        };
-        let Some(target) = it.target.map(|leaf| LeafIndex(leaf.index)).filter(|leaf| *leaf < found.leaf)
+
+        let Some(Body::Corrected(corrected)) = found.record.as_ref().and_then(|record| record.body.as_ref())
         else {
             return;
         };
+        let Some(target) =
+            corrected.target.map(|leaf| LeafIndex(leaf.index)).filter(|leaf| *leaf < found.leaf)
+        else {
+            return;
+        };
+
         let correction = Correction {
             leaf: found.leaf,
             submitter: found.stub.submitter,
             accepted_at: found.stub.accepted_at,
-            field: it.field.clone(),
-            value: it.value.clone(),
-            reason: it.reason.clone(),
+            field: corrected.field.clone(),
+            value: corrected.value.clone(),
+            reason: corrected.reason.clone(),
             is_hidden: found.stub.confidential,
             depth: 1,
         };
         let inherited = self.inherited(target, &correction);
+
         for (target, correction) in std::iter::once((target, correction)).chain(inherited) {
             if let Some(grant) = correction.cited() {
                 self.by_cited.entry(grant).or_default().insert(target);
@@ -130,12 +141,13 @@ impl Corrections {
     /// If `target` is a correction by the same bureau: its original, and what `correction` means for that.
     fn inherited(&self, target: LeafIndex, correction: &Correction) -> Option<(LeafIndex, Correction)> {
         let (original, position) = *self.positions.get(&target)?;
-        let parent =
-            Some(&self.by_target[&original][position]).filter(|it| it.submitter == correction.submitter)?;
+        let parent = Some(&self.by_target[&original][position])
+            .filter(|parent| parent.submitter == correction.submitter)?;
         let field = match correction.field.strip_prefix("corrected.").unwrap_or(&correction.field) {
             "value" => &parent.field,
             _ => &correction.field,
         };
+
         let depth = parent.depth + 1;
         let is_hidden = correction.is_hidden || parent.is_hidden || depth > READABLE_DEPTH;
         Some((original, Correction { field: field.clone(), is_hidden, depth, ..correction.clone() }))
@@ -180,7 +192,7 @@ impl Corrections {
     pub fn of(&self, record: &LedgerRecord) -> impl Iterator<Item = &Correction> + use<'_> {
         let leaves = std::iter::once(record.leaf).chain(self.retries_of(record));
         let mut all: Vec<_> = leaves.flat_map(|leaf| self.naming(leaf, record.stub.submitter)).collect();
-        all.sort_unstable_by_key(|it| it.leaf);
+        all.sort_unstable_by_key(|correction| correction.leaf);
         all.into_iter()
     }
 
@@ -227,11 +239,16 @@ impl Corrections {
 
     /// Whether a record only repeats a report.
     pub fn is_retry(&self, record: &LedgerRecord) -> bool {
-        record.stub.verdict.has(Flag::S04) || self.copies.of(record).next().is_some_and(|it| it < record.leaf)
+        record.stub.verdict.has(Flag::S04)
+            || self.copies.of(record).next().is_some_and(|first| first < record.leaf)
     }
 
     fn naming(&self, leaf: LeafIndex, submitter: BureauNumber) -> impl Iterator<Item = &Correction> {
-        self.by_target.get(&leaf).into_iter().flatten().filter(move |it| it.submitter == submitter)
+        self.by_target
+            .get(&leaf)
+            .into_iter()
+            .flatten()
+            .filter(move |correction| correction.submitter == submitter)
     }
 }
 
@@ -240,7 +257,7 @@ pub fn with_corrections<'a>(
     found: &LedgerRecord,
     corrections: impl Iterator<Item = &'a Correction>,
 ) -> Option<Record> {
-    Some(
-        corrections.fold(found.record.clone()?, |record, it| it.applied_to(found, &record).unwrap_or(record)),
-    )
+    Some(corrections.fold(found.record.clone()?, |record, correction| {
+        correction.applied_to(found, &record).unwrap_or(record)
+    }))
 }

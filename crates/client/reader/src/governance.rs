@@ -22,9 +22,13 @@ use crate::{Error, Result, Source};
 
 /// What follows from the governance records.
 pub struct Governed {
+    /// Who owned each name, and when.
     pub owners: Owners,
+    /// The bureaus as they are today.
     pub bureaus: Bureaus,
+    /// Who was a supervisor, and when.
     pub supervisors: Supervisors,
+    /// When the last vote for rules version 4 was accepted.
     pub upgraded_at: Option<UnixMillis>,
     /// The last of those records, and the rules since then. `None` if one member has stated the names.
     pub last: Option<(LeafIndex, RulesVersion)>,
@@ -35,22 +39,29 @@ pub struct Governed {
 pub async fn proven(source: &dyn Source, roster: &Roster, end: Option<LeafIndex>) -> Result<Governed> {
     let mut upgraded_at = None;
     let mut last_leaf = LeafIndex(0);
-    let (mut replay, mut lists) = (Replay::new(roster), Vec::<Adopted>::new());
-    let (mut joined, mut supervisors) = (BTreeMap::new(), Supervisors::default());
-    let founders: Vec<BureauNumber> = roster.founding().founders.iter().map(|it| it.number).collect();
+    let mut replay = Replay::new(roster);
+    let mut lists = Vec::<Adopted>::new();
+    let mut joined = BTreeMap::new();
+    let mut supervisors = Supervisors::default();
+    let founders: Vec<BureauNumber> =
+        roster.founding().founders.iter().map(|founder| founder.number).collect();
+
     let mut visit = |found: &LedgerRecord| {
         upgraded_at = upgraded_at.max(upgrade(found));
         last_leaf = found.leaf;
         let LedgerRecord { leaf, stub, .. } = found;
         let record = apply(&mut replay, found)?;
+
         if let Some((bureau, _)) = party_list(found)
             && let Some(list) = replay.view().names().list(bureau).filter(|list| list.leaf == *leaf)
         {
             lists.push((bureau, list.clone(), stub.accepted_at));
         }
-        for (_, bureau) in replay.view().names().own_names().filter(|(_, it)| !founders.contains(it)) {
+
+        for (_, bureau) in replay.view().names().own_names().filter(|(_, owner)| !founders.contains(owner)) {
             joined.entry(bureau).or_insert(*leaf);
         }
+
         if let Some(
             Body::BureauRegistered(BureauRegistered { number, .. })
             | Body::BureauUpdated(BureauUpdated { number, .. }),
@@ -62,16 +73,19 @@ pub async fn proven(source: &dyn Source, roster: &Roster, end: Option<LeafIndex>
         Ok(())
     };
     scan_until(source, all_governance(), end, &mut visit).await?;
+
     let state = replay.view();
     let today = Parties::new(state.head().rules >= RulesVersion::PARTIES, by_bureau(state.names()));
+
     let mut bureaus = Bureaus::of_lists(roster.lists());
-    for number in today.bureaus().map(|it| BureauNumber(it.bureau)) {
+    for number in today.bureaus().map(|listed| BureauNumber(listed.bureau)) {
         if let Some(bureau) = state.get::<Bureau>(&number) {
             let (code, name) = (bureau.code.clone(), bureau.name.clone());
             let roles = bureau.roles.iter().map(|role| role.cast_signed()).collect();
             bureaus.add(number.0, GetBureauResponse { code, name, roles, ..GetBureauResponse::default() });
         }
     }
+
     let last = Some((last_leaf, state.head().rules));
     Ok(Governed { owners: Owners::new(today, lists, joined), bureaus, supervisors, upgraded_at, last })
 }
@@ -140,43 +154,51 @@ pub async fn unproven(source: &dyn Source, today: Parties, bureaus: Bureaus) -> 
             bureau.state.roles.iter().copied().map(i64::from),
         );
     }
+
     // No proposal of a version is accepted after its adoption, so its last record adopted it.
-    let (mut last, mut joined) = (BTreeMap::new(), BTreeMap::new());
+    let mut last = BTreeMap::new();
+    let mut joined = BTreeMap::new();
     let mut visit = |found: &LedgerRecord| {
         upgraded_at = upgraded_at.max(upgrade(found));
-        if let Some(Body::BureauRegistered(it)) = found.record.as_ref().and_then(|it| it.body.as_ref()) {
-            joined.insert(BureauNumber(it.number), found.leaf);
-        }
-        if let Some((bureau, it)) = party_list(found)
-            && found.stub.rules >= RulesVersion::PARTIES
-            && today.of(bureau).is_some_and(|known| it.version <= known.version)
+        if let Some(Body::BureauRegistered(registered)) =
+            found.record.as_ref().and_then(|record| record.body.as_ref())
         {
-            let list = PartyList::of(&it.words, found.leaf);
-            last.insert((bureau, it.version), (bureau, list, found.stub.accepted_at));
+            joined.insert(BureauNumber(registered.number), found.leaf);
+        }
+
+        if let Some((bureau, adopted)) = party_list(found)
+            && found.stub.rules >= RulesVersion::PARTIES
+            && today.of(bureau).is_some_and(|known| adopted.version <= known.version)
+        {
+            let list = PartyList::of(&adopted.words, found.leaf);
+            last.insert((bureau, adopted.version), (bureau, list, found.stub.accepted_at));
         }
         Ok(())
     };
+
     let kinds = [Kind::BureauRegistered, Kind::VocabularyAdopted, Kind::RuleSetAdopted];
     source.scan(of_kinds(&kinds), &mut visit).await?;
+
     let owners = Owners::new(today, last.into_values().collect(), joined);
     Ok(Governed { owners, bureaus, supervisors, upgraded_at, last: None })
 }
 
 /// When a record was accepted, if it proposes or approves rules version 4.
 fn upgrade(found: &LedgerRecord) -> Option<UnixMillis> {
-    let Body::RuleSetAdopted(it) = found.record.as_ref()?.body.as_ref()? else { return None };
-    (it.rules == u32::from(RulesVersion::FOLLOW_UP.0)).then_some(found.stub.accepted_at)
+    let Body::RuleSetAdopted(adopted) = found.record.as_ref()?.body.as_ref()? else { return None };
+    (adopted.rules == u32::from(RulesVersion::FOLLOW_UP.0)).then_some(found.stub.accepted_at)
 }
 
 /// The party list that a record proposes or approves, and its bureau.
 fn party_list(found: &LedgerRecord) -> Option<(BureauNumber, &VocabularyAdopted)> {
-    let Body::VocabularyAdopted(it) = found.record.as_ref()?.body.as_ref()? else { return None };
-    Some((parties::bureau_of(&it.name)?, it))
+    let Body::VocabularyAdopted(adopted) = found.record.as_ref()?.body.as_ref()? else { return None };
+    Some((parties::bureau_of(&adopted.name)?, adopted))
 }
 
 /// The names as `ListParties` gives them, without the lists' versions.
 fn by_bureau(names: &Names) -> Vec<BureauParties> {
     let word = |party: &Party| Word { code: party.code.clone(), label: party.title.clone() };
+
     let mut bureaus = BTreeMap::new();
     for (name, bureau) in names.own_names() {
         let listed = || BureauParties {

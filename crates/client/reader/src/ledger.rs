@@ -170,7 +170,7 @@ impl Ledger<'_> {
     async fn list(&self, question: &Question, from: LeafIndex, visit: VisitWhile<'_>) -> Result<Basis> {
         let kinds = question.kinds.iter().map(|kind| kind.cast_signed()).collect();
         let (flags_any, accepted_from_ms) = (question.flags_any, earliest_acceptance(question));
-        let accepted_until_ms = question.accepted.map_or(0, |it| it.to_ms);
+        let accepted_until_ms = question.accepted.map_or(0, |period| period.to_ms);
         let filter = Some(RecordFilter {
             kinds,
             flags_any,
@@ -178,6 +178,7 @@ impl Ledger<'_> {
             accepted_until_ms,
             ..RecordFilter::default()
         });
+
         let options = ListOptions {
             from,
             filter,
@@ -185,6 +186,7 @@ impl Ledger<'_> {
             freshness: self.freshness,
             ..ListOptions::default()
         };
+
         let mut records = Box::pin(self.client.list(options));
         while let Some(record) = records.try_next().await? {
             if visit(&record)?.is_break() {

@@ -11,6 +11,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex};
 use muniment_proto::v1::RecordFilter;
 
+use crate::reads::of_kinds;
 use crate::{Corrections, Ledger, Parties, Result, Source as _};
 
 /// The kinds of the records about a licence.
@@ -64,11 +65,7 @@ async fn search(
     spellings: &[String],
     corrections: &Corrections,
 ) -> Result<Option<Found>> {
-    let question = Question {
-        licences: spellings.to_vec(),
-        kinds: KINDS.map(|kind| kind.number().into()).into(),
-        ..Question::default()
-    };
+    let question = Question { licences: spellings.to_vec(), ..of_kinds(&KINDS) };
 
     let mut found = match ask(ledger, question.clone()).await {
         Err(error) if error.is_not_permitted() => {
@@ -165,9 +162,7 @@ async fn own_grants(ledger: Ledger<'_>, names: &[String]) -> Result<Vec<u64>> {
         Ok(())
     };
 
-    let kinds =
-        [Kind::AuthorisationGranted, Kind::AuthorisationAmended].map(|kind| kind.number().into()).into();
-    ledger.scan(Question { kinds, ..Question::default() }, &mut sort).await?;
+    ledger.scan(of_kinds(&[Kind::AuthorisationGranted, Kind::AuthorisationAmended]), &mut sort).await?;
 
     // Only a party gets an authorisation's state.
     for grant in &possible - &own {

@@ -32,10 +32,12 @@ pub async fn scan_until(
         .await
 }
 
+/// The period without an end that begins with a time's UTC day.
 pub const fn from_day_of(time: UnixMillis) -> Option<Period> {
     Some(Period { from_ms: time.0 / DAY_MS * DAY_MS, to_ms: 0 })
 }
 
+/// The question for all records of some kinds.
 pub fn of_kinds(kinds: &[Kind]) -> Question {
     Question { kinds: kinds.iter().map(|kind| kind.number().into()).collect(), ..Question::default() }
 }
@@ -50,7 +52,7 @@ pub fn days(from_ms: u64, until_ms: u64) -> Option<Period> {
 /// it began, unless a clock is wrong.
 pub fn earliest_acceptance(question: &Question) -> u64 {
     let earliest = |period: Period| period.from_ms.saturating_sub(CLAIMED_TIME_MS + FUTURE_MS);
-    question.occurred.map(earliest).max(question.accepted.map(|it| it.from_ms)).unwrap_or(0)
+    question.occurred.map(earliest).max(question.accepted.map(|period| period.from_ms)).unwrap_or(0)
 }
 
 /// Visits single records in the order of their leaves.

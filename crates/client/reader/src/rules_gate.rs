@@ -17,9 +17,6 @@ pub async fn require_rules(client: &Client, needed: RulesVersion) -> Result<()> 
 }
 
 /// As [`require_rules`], for a version that is known.
-///
-/// # Errors
-/// If it is too old.
 pub fn compare_rules(in_force: RulesVersion, needed: RulesVersion) -> Result<()> {
     if in_force < needed {
         return Err(Error::OldRules { needed, in_force });

@@ -8,6 +8,6 @@ mod suggest;
 
 pub use bureau_names::BureauNames;
 pub use names::Names;
-pub use plan::{Plan, Plans, Search, split};
+pub use plan::{Plan, Plans, Search};
 pub use spellings::Spellings;
 pub use suggest::suggestions;

@@ -38,9 +38,6 @@ impl<K: Ord + Sync, M: Message + Default> Spool<K, M> {
     }
 
     /// Adds a message.
-    ///
-    /// # Errors
-    /// If the file fails.
     pub fn push(&mut self, key: K, message: &M) -> Result<()> {
         let bytes = message.encode_to_vec();
         self.file.write_all(&bytes).on_file(ACTION)?;
@@ -61,7 +58,9 @@ impl<K: Ord + Sync, M: Message + Default> Spool<K, M> {
         if self.index.len() <= count {
             return Ok(self);
         }
-        let (mut latest, mut counts) = (Self::new(), std::collections::BTreeMap::new());
+
+        let mut latest = Self::new();
+        let mut counts = std::collections::BTreeMap::new();
         for message in self.sorted()?.rev() {
             let message = message?;
             let kept = counts.entry(group(&message)).or_insert(0);
@@ -80,19 +79,17 @@ impl<K: Ord + Sync, M: Message + Default> Spool<K, M> {
     }
 
     /// Visits the messages in key order. Another thread reads and decodes the next ones meanwhile.
-    ///
-    /// # Errors
-    /// That of `visit`, or if the file fails.
     pub fn each<E: From<Error>>(&mut self, mut visit: impl FnMut(M) -> Result<(), E>) -> Result<(), E> {
         if self.index.len() <= BATCH {
             return self.sorted()?.try_for_each(|message| visit(message?));
         }
+
         let mut messages = self.sorted()?;
         std::thread::scope(|scope| {
             let (sender, batches) = std::sync::mpsc::sync_channel(2);
             scope.spawn(move || {
                 let batches = std::iter::from_fn(|| {
-                    Some(Vec::from_iter(messages.by_ref().take(BATCH))).filter(|it| !it.is_empty())
+                    Some(Vec::from_iter(messages.by_ref().take(BATCH))).filter(|batch| !batch.is_empty())
                 });
                 batches.into_iter().try_for_each(|batch| sender.send(batch)).is_ok()
             });
@@ -104,7 +101,8 @@ impl<K: Ord + Sync, M: Message + Default> Spool<K, M> {
     fn sorted(&mut self) -> Result<impl DoubleEndedIterator<Item = Result<M>> + Send> {
         self.index.sort_unstable();
         self.file.flush().on_file(ACTION)?;
-        let (file, mut bytes) = (self.file.get_mut(), Vec::new());
+        let file = self.file.get_mut();
+        let mut bytes = Vec::new();
         let mut read = move |offset, length: u32| -> io::Result<M> {
             bytes.resize(length as usize, 0);
             file.seek(SeekFrom::Start(offset))?;

@@ -5,14 +5,17 @@ use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUse, Outcome, Record, Side};
 
-/// The positions of the two parties.
+/// The position of the provider in [`Statement::parties`].
 pub const PROVIDER: usize = 0;
+/// The position of the consumer in [`Statement::parties`].
 pub const CONSUMER: usize = 1;
 
 /// The party for which a record speaks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Speaker {
+    /// The party that gave the data.
     Provider,
+    /// The party that received it.
     #[default]
     Consumer,
     /// Either party may report the use of a licence.
@@ -24,12 +27,17 @@ pub enum Speaker {
 pub struct Statement<'a> {
     /// The provider or issuer, and the consumer or relying party.
     pub parties: [&'a str; 2],
+    /// The party for which it speaks.
     pub speaker: Speaker,
+    /// The ID that both sides know.
     pub exchange: &'a str,
     /// The data set or the licence.
     pub what: &'a str,
+    /// The leaf that it names as its grant, which may be any leaf.
     pub cited: Option<LeafIndex>,
+    /// How an access ended. Other kinds do not say.
     pub outcome: Outcome,
+    /// The rows that were returned or delivered, or 0.
     pub rows: u64,
     /// Whether it reports a use of data, which an authorisation may or may not cover.
     pub is_use: bool,
@@ -42,31 +50,36 @@ impl<'a> Statement<'a> {
     pub fn of(record: &'a Record) -> Option<Self> {
         let by_consumer = |parties| Self { parties, speaker: Speaker::Consumer, ..Self::default() };
         let used = |parties, speaker, what| Self { parties, speaker, what, is_use: true, ..Self::default() };
+
         let statement = match record.body.as_ref()? {
-            Body::AccessExecuted(it) => {
-                let speaker = if it.side() == Side::Consumer { Speaker::Consumer } else { Speaker::Provider };
-                let used = used([&it.provider, &it.consumer], speaker, &it.data_set);
-                Self { exchange: &it.exchange, outcome: it.outcome(), rows: it.rows, ..used }
+            Body::AccessExecuted(access) => {
+                let speaker =
+                    if access.side() == Side::Consumer { Speaker::Consumer } else { Speaker::Provider };
+                let used = used([&access.provider, &access.consumer], speaker, &access.data_set);
+                Self { exchange: &access.exchange, outcome: access.outcome(), rows: access.rows, ..used }
             }
-            Body::DataDelivered(it) => {
-                let used = used([&it.provider, &it.consumer], Speaker::Provider, &it.data_set);
-                Self { exchange: &it.exchange, rows: it.rows, ..used }
+            Body::DataDelivered(delivery) => {
+                let used =
+                    used([&delivery.provider, &delivery.consumer], Speaker::Provider, &delivery.data_set);
+                Self { exchange: &delivery.exchange, rows: delivery.rows, ..used }
             }
-            Body::LicenceUsed(it) => Self {
-                is_check: it.mode() == LicenceUse::Checked,
-                ..used([&it.issuer, &it.relying], Speaker::Either, &it.licence)
+            Body::LicenceUsed(licence_use) => Self {
+                is_check: licence_use.mode() == LicenceUse::Checked,
+                ..used([&licence_use.issuer, &licence_use.relying], Speaker::Either, &licence_use.licence)
             },
-            Body::DeliveryAcknowledged(it) => {
-                Self { exchange: &it.exchange, ..by_consumer([&it.provider, &it.consumer]) }
-            }
-            Body::UsageReported(it) => by_consumer(["", &it.consumer]),
-            Body::DataDestroyed(it) => by_consumer(["", &it.consumer]),
-            Body::LedgerRead(it) => by_consumer(["", &it.reader]),
+            Body::DeliveryAcknowledged(acknowledgement) => Self {
+                exchange: &acknowledgement.exchange,
+                ..by_consumer([&acknowledgement.provider, &acknowledgement.consumer])
+            },
+            Body::UsageReported(usage) => by_consumer(["", &usage.consumer]),
+            Body::DataDestroyed(destruction) => by_consumer(["", &destruction.consumer]),
+            Body::LedgerRead(read) => by_consumer(["", &read.reader]),
             _ => return None,
         };
         Some(Self { cited: cited(record), ..statement })
     }
 
+    /// Whether it reports the use of a licence.
     pub fn is_of_licence(&self) -> bool {
         self.speaker == Speaker::Either
     }

@@ -14,9 +14,6 @@ pub struct LogFile(pub PathBuf);
 
 impl LogFile {
     /// Opens the file as a process's output.
-    ///
-    /// # Errors
-    /// If it is not writable.
     pub fn append(&self) -> anyhow::Result<File> {
         let opened = File::options().create(true).append(true).open(&self.0);
         opened.with_context(|| format!("write {}", self.0.display()))

@@ -168,18 +168,12 @@ impl Processes {
     }
 
     /// Starts a member, which appends its log to `munimentd.log`.
-    ///
-    /// # Errors
-    /// When the program can't be run.
     pub fn start(&mut self, member: usize) -> anyhow::Result<()> {
         let mut serve = self.serve_command(member)?;
         self.start_as(member, &mut serve)
     }
 
     /// The command with which [`Self::start`] runs a member.
-    ///
-    /// # Errors
-    /// When its log can't be opened.
     pub fn serve_command(&self, member: usize) -> anyhow::Result<Command> {
         let mut serve = Command::new(&self.program);
         serve
@@ -195,9 +189,6 @@ impl Processes {
     }
 
     /// Starts a member with a command of the caller's.
-    ///
-    /// # Errors
-    /// When the program can't be run.
     pub fn start_as(&mut self, member: usize, command: &mut Command) -> anyhow::Result<()> {
         self.members[member] = Some(Process::spawn(command)?);
         Ok(())
@@ -227,9 +218,6 @@ impl Processes {
     }
 
     /// Runs a read replica of a member on `data`, and returns its position. It can only be stopped.
-    ///
-    /// # Errors
-    /// When the program can't be run.
     pub fn start_replica(&mut self, member: usize, data: &Path, listen: &str) -> anyhow::Result<usize> {
         let dir = self.bureau_dir(member);
         let position = self.add(&self.codes[member].clone());
@@ -267,9 +255,6 @@ impl Processes {
     }
 
     /// Sends a signal to a member.
-    ///
-    /// # Errors
-    /// If it is not running.
     pub fn signal(&mut self, member: usize, signal: Signal) -> anyhow::Result<()> {
         let process = self.members[member].as_mut().context("the member is not running")?;
         process.signal(signal).with_context(|| self.failed_to("signal", member))
@@ -294,9 +279,6 @@ impl Processes {
     }
 
     /// Kills a member without warning (SIGKILL).
-    ///
-    /// # Errors
-    /// If it is not running.
     pub fn kill(&mut self, member: usize) -> anyhow::Result<()> {
         self.take(member)?.kill().with_context(|| self.failed_to("kill", member))
     }
@@ -335,9 +317,6 @@ impl Processes {
     }
 
     /// Returns a client of `bureau` that calls `members` and trusts the CAs of all founders.
-    ///
-    /// # Errors
-    /// When a certificate can't be used.
     pub fn client(&self, bureau: usize, members: &[usize]) -> anyhow::Result<Client> {
         let options = self.client_options(bureau, members, "client");
         Client::new(&options).context("create a client")

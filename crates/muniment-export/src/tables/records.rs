@@ -4,14 +4,15 @@ use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_core::leaf::Content;
 use muniment_core::{LeafIndex, RulesVersion, Stub};
+use muniment_reader::DAY_MS;
 use muniment_reader::words::{flags, kind_name};
 use prost::Message as _;
 
 use super::body::Layout;
+use crate::Fault;
 use crate::columnar::{Cell, Column, Row, Type};
 use crate::extract::{CurrentRecord, Extract};
 use crate::sensitive::{Included, Sensitive};
-use crate::{DAY_MS, Fault};
 
 pub(crate) const COLUMNS: [Column; 30] = [
     ("leaf", Type::Integer),

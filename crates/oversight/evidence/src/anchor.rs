@@ -50,16 +50,19 @@ pub async fn anchor(
 ) -> Result<Anchoring> {
     let read = |file: &Path| {
         muniment_io::read_small(file, FILE_BYTES_MAX)
-            .map_err(|it| Fault::malformed(it).in_file(file.display()))
+            .map_err(|error| Fault::malformed(error).in_file(file.display()))
     };
-    let (note, reply) = (read(note_file)?, read(reply_file)?);
+    let note = read(note_file)?;
+    let reply = read(reply_file)?;
+
     // This follows the handovers to the latest epoch.
     client.checkpoint(None).await?;
     let ValidCheckpoint { checkpoint, cosigned, .. } =
-        cosigned(&note, &client.current_trust()).map_err(|it| it.in_file(note_file.display()))?;
-    let (token, stamp) =
-        token(&reply, (&note, &cosigned), authorities).map_err(|it| it.in_file(reply_file.display()))?;
+        cosigned(&note, &client.current_trust()).map_err(|fault| fault.in_file(note_file.display()))?;
+    let (token, stamp) = token(&reply, (&note, &cosigned), authorities)
+        .map_err(|fault| fault.in_file(reply_file.display()))?;
     client.confirm_checkpoint(&checkpoint).await?;
+
     let system = if stamp.is_some() { SYSTEM } else { OPAQUE_SYSTEM };
     let note = submit(client, SYSTEM, Anchored::Checkpoint(note), Vec::new()).await?;
     // A failure here leaves a note without a token, which readers skip.
@@ -100,6 +103,7 @@ fn token(
         })?;
         (reply, None)
     };
+
     if let Ok(token) = &parsed {
         token.check_age(now(), AGE_MAX_MS)?;
         token.check_is_after(cosigned)?;

@@ -18,14 +18,17 @@ pub fn read_answer_lines<E: From<io::Error>>(
     verifier: &mut FileVerifier<'_>,
     mut visit: impl FnMut(AnswerLeaf, TreeSize) -> Result<(), E>,
 ) -> Result<Result<(), AnswerFailure>, E> {
-    let (mut file, mut line) = (BufReader::new(with_line_feeds(file)?), Vec::new());
+    let mut file = BufReader::new(with_line_feeds(file)?);
+    let mut line = Vec::new();
     loop {
         let blank = verifier.skip_blank_lines(file.fill_buf()?);
         file.consume(blank);
+
         line.clear();
         if file.by_ref().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line)? == 0 {
             return Ok(Ok(()));
         }
+
         match verifier.line(&line) {
             Ok(leaves) => leaves.into_iter().try_for_each(|leaf| visit(leaf, verifier.size()))?,
             Err(failure) => return Ok(Err(failure)),

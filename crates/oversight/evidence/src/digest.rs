@@ -29,7 +29,8 @@ impl Algorithm {
 
     /// Hashes a file of any size in constant memory.
     pub(crate) fn hash_all(self, file: impl Read) -> io::Result<Vec<u8>> {
-        let (mut hasher, mut file) = (self.hasher(), BufReader::new(file));
+        let mut hasher = self.hasher();
+        let mut file = BufReader::new(file);
         loop {
             let bytes = file.fill_buf()?;
             let length = bytes.len();

@@ -93,15 +93,18 @@ pub async fn export(
     options: &Options<'_>,
 ) -> Result<(Package, Vec<String>)> {
     let mut writer = Writer::create(options.target, client.trust().suite)?;
+
     let mut selection = Box::pin(select(client, wanted, &mut writer, options)).await?;
     let lacking = Box::pin(selection.add_background(client, options)).await?;
     let left_out = Box::pin(selection.add_related(client, options)).await?;
     let (names, mut warnings) = Box::pin(names::collect(client, options, &selection)).await?;
+
     let leaves = selection.leaves();
     let stamps = match selection.since {
         Some(since) => Box::pin(Stamps::collect(client, options, (&leaves, since), &mut writer)).await?,
         None => Stamps::default(),
     };
+
     // It is read last, so that it has the epoch of every checkpoint.
     let mut roster = client.roster_with(options.freshness).await?;
     roster.drop_open_invitations(None);
@@ -133,13 +136,16 @@ pub async fn export(
         let (leaf, text) = receipt?;
         writer.write(Entry::Receipt(leaf), &text)?;
     }
+
     package::roster::write(&mut writer, &roster)?;
     writer.write(Entry::Readme, README.as_bytes())?;
+
     let authorities = if let Tokens::Under(authorities) = options.tokens { Some(authorities) } else { None };
     let trust = client.current_trust();
     let package = Package::verify(&writer.close()?, Basis::Trust(&trust), authorities, options.progress)
         .map_err(|fault| fault.in_file("the exported package does not verify"))?;
     writer.finish()?;
+
     warnings.extend(lacking.into_iter().chain(left_out).chain(stamps.warnings()));
     Ok((package, warnings))
 }
@@ -159,12 +165,14 @@ async fn select(
     writer: &mut Writer,
     options: &Options<'_>,
 ) -> Result<Selection> {
-    let (mut selection, mut done) = (Selection::default(), 0);
+    let mut selection = Selection::default();
+    let mut done = 0;
     let mut add = |found: &LedgerRecord| {
         done += 1;
         (options.progress)(Progress { phase: "reading records", done, total: 0 });
         selection.select(found)
     };
+
     let corrected = if let Wanted::Answer(_, corrected) = wanted { corrected } else { &[] };
     match wanted {
         Wanted::Answer(mut answer, _) if options.is_stale() => {
@@ -193,6 +201,7 @@ async fn select(
             }
         }
     }
+
     selection.add_corrected(corrected);
     Ok(selection)
 }

@@ -8,6 +8,17 @@
 //! a CA that the user gave.
 //!
 //! Must never: contact a time-stamp authority, parse arguments, or print.
+//!
+//! # Names in a package
+//!
+//! A court may check a package with an older verifier. The manifest therefore lists only the kinds of files
+//! that every verifier knows, and names are proven by ordinary receipts:
+//!
+//! - The name of a bureau or party is proven by the receipts of a majority's approvals. No receipt shows that
+//!   the proposal then took effect. So the export compares the name with the ledger's state, and the report
+//!   prints each name with its code.
+//! - The title of a data set is proven by the receipt of its catalogue entry. Any bureau can publish an
+//!   unused code, so a title counts only if its publisher owns all of the data set's providers.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 

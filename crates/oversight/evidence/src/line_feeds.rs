@@ -55,7 +55,8 @@ mod tests {
 
         #[test]
         fn the_result_does_not_depend_on_where_reads_end(text in "\u{feff}?[a\r\n]{0,12}", size in 1..5_usize) {
-            let (mut reader, mut buffer) = (with_line_feeds(text.as_bytes()).unwrap(), vec![0; size]);
+            let mut reader = with_line_feeds(text.as_bytes()).unwrap();
+            let mut buffer = vec![0; size];
             let mut read: Vec<u8> = Vec::new();
             while let length @ 1.. = reader.read(&mut buffer).unwrap() {
                 read.extend(&buffer[..length]);

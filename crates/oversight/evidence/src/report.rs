@@ -55,6 +55,7 @@ pub fn write(
         );
         writeln!(page, "{}", caveat.within("small", ""))?;
     }
+
     let total = package.case_records().count();
     let step = |done| progress(Progress { phase: "writing the report", done, total: 2 * total });
     if total > 0 {
@@ -66,7 +67,9 @@ pub fn write(
         }
         writeln!(page, "</table>")?;
     }
+
     write_basis(page, package, &directory, verifier)?;
+
     if total > 0 {
         let omitted =
             Html::both("未填写或为零的字段不列出。", "Fields that are empty or zero are not listed.");
@@ -76,8 +79,9 @@ pub fn write(
         step(total + done);
         writeln!(page, "{}", record::section((package, &directory), row, &receipt(leaf)?.0)?)?;
     }
+
     // Without a question, the exporter may have selected one of these for what else it says.
-    let last_approvals = package.bureaus.agreements.iter().filter_map(|it| it.leaves.last());
+    let last_approvals = package.bureaus.agreements.iter().filter_map(|agreement| agreement.leaves.last());
     for leaf in last_approvals.filter(|leaf| package.answer.is_none() && package.records[leaf].is_name) {
         let section = record::section((package, &directory), &package.records[leaf], &receipt(*leaf)?.0)?;
         writeln!(page, "{section}")?;
@@ -102,6 +106,7 @@ fn write_basis(
         heading("证据包与联署成员", "Package and cosigners"),
         summary::basis(package, directory)
     )?;
+
     if !package.stamps.is_empty() {
         let clocks = Html::both(
             "时间戳机构与各成员的时钟可能相差数分钟，因此时间戳可能略早于入账时间。",
@@ -115,6 +120,7 @@ fn write_basis(
             summary::stamps(package, verifier.time)
         )?;
     }
+
     if has_names(package) {
         let meaning = Html::both(
             "单位名称均由过半数成员提交。数据集名称出自其提供方所属单位发布的目录。",
@@ -128,9 +134,6 @@ fn write_basis(
 }
 
 /// Writes the report of a package that failed a check. It shows nothing from the package as true.
-///
-/// # Errors
-/// If the page cannot be written.
 pub fn write_failure(page: &mut impl Write, fault: &Fault, verifier: Verifier<'_>) -> io::Result<()> {
     let result = match fault.outcome {
         Outcome::Malformed => Html::both(
@@ -146,6 +149,7 @@ pub fn write_failure(page: &mut impl Write, fault: &Fault, verifier: Verifier<'_
             "NOT VERIFIED: the package has been altered, or has an invalid proof.",
         ),
     };
+
     let mut table = Table::default();
     table.row("原因", "Reason", Html::text(fault));
     let remedy = Html::both(
@@ -155,6 +159,7 @@ pub fn write_failure(page: &mut impl Write, fault: &Fault, verifier: Verifier<'_
     );
     table.row("下一步", "What to do", remedy.within("div", "stacked"));
     verifier.add_to(&mut table);
+
     begin(page, result)?;
     writeln!(page, "{table}")?;
     end(page)

@@ -79,13 +79,14 @@ impl<'a> Token<'a> {
                 "not an RFC 3161 time stamp, but a web page: check the authority's address and login",
             ));
         }
+
         let mut token = Fields(bytes).only(SEQUENCE, "the outer sequence")?;
         let mut reply = token.fields();
         if let Some(status) = reply.optional(SEQUENCE) {
             let mut status = status.fields();
             status
                 .optional(INTEGER)
-                .filter(|it| matches!(it.content, [0 | 1]))
+                .filter(|number| matches!(number.content, [0 | 1]))
                 .ok_or_else(|| invalid("status"))?;
             status.optional(SEQUENCE);
             status.optional(BITS);
@@ -99,28 +100,35 @@ impl<'a> Token<'a> {
         let mut signed = content(token.fields(), &oid::SIGNED_DATA)?.only(SEQUENCE, "SignedData")?.fields();
         signed
             .optional(INTEGER)
-            .filter(|it| matches!(it.content, [1..=5]))
+            .filter(|version| matches!(version.content, [1..=5]))
             .ok_or_else(|| invalid("version"))?;
+
         let digests = signed.next(SET, "digestAlgorithms")?.fields().all();
         let digest_algorithms = digests.and_then(|all| all.into_iter().map(Value::identifier).collect());
         let digest_algorithms = digest_algorithms.ok_or_else(|| invalid("digestAlgorithms"))?;
+
         let encapsulated = signed.next(SEQUENCE, "encapContentInfo")?.fields();
         let content = match content(encapsulated, &[oid::TST_INFO])?.all().as_deref() {
             Some([string]) => string.octets(),
             _ => None,
         };
         let content = content.ok_or_else(|| invalid("eContent"))?;
+
         let listed = signed.optional(CONSTRUCTED[0]).map_or(Fields(&[]), Value::fields).all();
         let certificates = listed.and_then(|listed| {
             // Attribute certificates have these tags.
-            let listed = listed.into_iter().filter(|it| !CONSTRUCTED[..4].contains(&it.tag));
-            listed.map(|it| syntax::certificate(it).and_then(|()| Certificate::parse(it.whole))).collect()
+            let listed = listed.into_iter().filter(|value| !CONSTRUCTED[..4].contains(&value.tag));
+            listed
+                .map(|value| syntax::certificate(value).and_then(|()| Certificate::parse(value.whole)))
+                .collect()
         });
         let certificates = certificates.ok_or_else(|| invalid("a certificate"))?;
+
         // The revocation lists.
         signed.optional(CONSTRUCTED[1]);
         let signer = signed.only(SET, "signerInfos")?.fields().only(SEQUENCE, "its one SignerInfo")?;
-        let (info, signer) = (Info::parse(&content)?, Signer::parse(signer.fields())?);
+        let info = Info::parse(&content)?;
+        let signer = Signer::parse(signer.fields())?;
         Ok(Self { bytes: token.whole, content, info, digest_algorithms, certificates, signer })
     }
 
@@ -132,9 +140,6 @@ impl<'a> Token<'a> {
 
     /// Checks that the token is about exactly `note`, and signed by the certificate in it. Anyone can make
     /// such a token, so it proves no time.
-    ///
-    /// # Errors
-    /// The check that fails.
     pub fn check(&self, note: &[u8]) -> Result<(), Fault> {
         self.info.check_imprint(note)?;
         self.signer().map(drop)
@@ -142,9 +147,6 @@ impl<'a> Token<'a> {
 
     /// As [`Self::check`], and verifies that the certificate was valid under `authorities` at the token's
     /// time. The current time plays no part.
-    ///
-    /// # Errors
-    /// The check that fails.
     pub fn verify(&self, note: &[u8], authorities: &Authorities) -> Result<Stamp, Fault> {
         self.info.check_imprint(note)?;
         self.stamp(authorities)
@@ -156,8 +158,9 @@ impl<'a> Token<'a> {
         let mut times: Vec<u64> =
             cosigned.times.iter().map(|(_, second)| second.saturating_mul(1_000)).collect();
         times.sort_unstable();
-        let (time, cosigned) =
-            (self.info.time, times.get(times.len().saturating_sub(1) / 2).map_or(0, |it| *it));
+        let cosigned = times.get(times.len().saturating_sub(1) / 2).copied().unwrap_or(0);
+
+        let time = self.info.time;
         if time.0 + CLOCK_SKEW_MS >= cosigned {
             return Ok(());
         }
@@ -184,11 +187,14 @@ impl<'a> Token<'a> {
 
     /// What the token proves about the bytes that it stamps.
     fn stamp(&self, authorities: &Authorities) -> Result<Stamp, Fault> {
-        let (signer, trusted, info) = (self.signer()?, authorities.certificates(), &self.info);
+        let signer = self.signer()?;
+        let trusted = authorities.certificates();
+        let info = &self.info;
         let ca = Search::run(signer, (&trusted, &self.certificates), info.time)?;
         if info.serial.len() > SERIAL_BYTES_MAX {
             return Err(invalid("serialNumber"));
         }
+
         Ok(Stamp {
             time: info.time,
             accuracy_ms: info.accuracy_ms,
@@ -204,11 +210,13 @@ impl<'a> Token<'a> {
     /// The certificate that signed the token, and may do so.
     fn signer(&self) -> Result<&Certificate<'a>, Fault> {
         let signer = self.signer.verify(&self.content, &self.certificates)?;
+
         let listed: Vec<_> = self.digest_algorithms.iter().copied().map(oid::any_digest).collect();
         let digest = oid::digest(self.signer.digest_algorithm);
         if !listed.contains(&digest) {
             return Err(invalid("digestAlgorithms"));
         }
+
         signer.check_may_stamp(digest == Some(Algorithm::Sm3))?;
         if self.info.name.as_ref().is_some_and(|name| !signer.has_name(name)) {
             return Err(

@@ -1,13 +1,13 @@
 //! Reads each record once, and keeps the results of each day (`docs/internals/follower.md`).
 //!
-//! It has no rules of its own. It counts what is plain, keeps the rest, and lets a [`Evaluator`](crate::Evaluator) judge
-//! the days whose results may have changed.
+//! It has no rules of its own. It counts what is plain, keeps the rest, and lets an
+//! [`Evaluator`](muniment_findings::Evaluator) judge the days whose results may have changed.
 //!
 //! | Question | Module |
 //! |---|---|
 //! | Is a record only counted, or kept? | `batch`, with `batch/pairs` |
 //! | Which days can it change? | `batch/events`, `reach`, `schedule` |
-//! | What does a reader see of the kept records? | `kept` |
+//! | What does the evaluator see of the kept records? | `kept` |
 //! | What are a day's results, and what do they depend on? | `judging`, `day_sink` |
 //! | Has the right to read changed, or has a member ignored it? | `rights`, `revealed`, `withheld` |
 

@@ -47,9 +47,6 @@ impl<L: Followed> WithStore<L> {
     }
 
     /// As [`Self::open`], for a caller that cannot read the ledger directly instead.
-    ///
-    /// # Errors
-    /// If the store cannot be used.
     pub async fn required(ledger: L, dir: &Path, need: Need) -> Result<Self> {
         let store = Box::pin(Store::open(&ledger, StoreDir::new(dir), need, Arc::new(|_| {}))).await?;
         Ok(Self { ledger, store })

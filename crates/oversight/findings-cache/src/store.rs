@@ -63,9 +63,6 @@ impl Store {
     }
 
     /// About how many reports a direct read of a period would fetch. It looks for other halves on the days around.
-    ///
-    /// # Errors
-    /// If a file is damaged.
     pub fn reports_around(&self, period: &Range<UnixMillis>) -> Result<usize> {
         let Days { first, last } = Days::of_period(period).window(false);
         let around = UnixMillis(first * DAY_MS)..UnixMillis((last + 1).saturating_mul(DAY_MS));

@@ -33,9 +33,6 @@ pub struct Bridge {
 impl Bridge {
     /// Starts listening, whether or not the ledger answers. It needs a multi-threaded runtime. `open` gets a
     /// source's `context`, and `read_mapping` the configuration's directory and a source's `mapping`.
-    ///
-    /// # Errors
-    /// A [`BridgeError`], or an error of `open`.
     pub async fn start<E: From<BridgeError> + Display>(
         config: &Config,
         open: &dyn Fn(Option<&str>) -> Result<Context, E>,

@@ -58,7 +58,6 @@ struct Delivery {
     first_fault: Option<String>,
 }
 
-/// The entries of a chunk, and the text of each one's row.
 #[derive(Default)]
 struct Chunk {
     entries: Vec<Entry>,
@@ -68,7 +67,6 @@ struct Chunk {
     foreign: Option<&'static str>,
 }
 
-/// The body of a 200 response.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Acknowledgement {

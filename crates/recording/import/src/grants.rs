@@ -64,9 +64,6 @@ pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) 
 
 /// As [`read_grants`], but from the index of the first endpoint, so that the time does not grow with the
 /// ledger. It reads only the records that `list` lacks. There may be none. The ledger must not be empty.
-///
-/// # Errors
-/// If a call fails.
 pub async fn query_grants(
     client: &Client,
     owners: &Owners,

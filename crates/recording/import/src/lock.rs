@@ -46,9 +46,6 @@ impl ImportLock {
     }
 
     /// Waits until no import runs. Bridges do not wait for each other.
-    ///
-    /// # Errors
-    /// If the file cannot be opened or locked.
     pub async fn for_bridge(dir: &Path, observer: &dyn Observer) -> io::Result<Self> {
         let file = Self::open(dir)?;
         let mut has_waited = false;

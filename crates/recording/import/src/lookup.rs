@@ -36,9 +36,6 @@ impl Exchange {
 
 /// Returns each of the bureau's reports of the `wanted` exchanges once. The answer covers at least the first
 /// `size` leaves.
-///
-/// # Errors
-/// If a query fails.
 pub async fn find_reports(
     client: &Client,
     wanted: impl IntoIterator<Item = Exchange>,

@@ -65,7 +65,6 @@ fn has_second_precision(at: Time) -> bool {
     at.from_ms.is_multiple_of(SECOND_MS) && is_short
 }
 
-/// Consecutive rows with the same timestamp.
 #[derive(Default)]
 struct TimeGroup {
     at: Option<Time>,

@@ -21,9 +21,6 @@ pub struct Quotas {
 
 impl Quotas {
     /// Reads the ledger's counts for the authorisations that are not known yet.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn load(
         &mut self,
         client: &Client,

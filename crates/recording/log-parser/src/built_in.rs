@@ -51,17 +51,11 @@ pub fn file_or_named(given: &Path) -> Result<Mapping, MappingError> {
 }
 
 /// Reads a built-in mapping, even if a file has the same name.
-///
-/// # Errors
-/// If there is none of that name.
 pub fn parse(name: &Path) -> Result<Mapping, MappingError> {
     Mapping::parse(&format!("{} (built in)", name.display()), &text_of(name)?)
 }
 
 /// The text of a built-in mapping.
-///
-/// # Errors
-/// If there is none of that name.
 pub fn text_of(given: &Path) -> Result<Cow<'static, str>, MappingError> {
     if let Some((_, statuses)) = PERMIT_CODINGS.iter().find(|(name, _)| given == Path::new(name)) {
         let mut text = text_of(Path::new("cn-permits"))?.into_owned();

@@ -95,9 +95,6 @@ impl Objects {
     /// Reads the next object into `text`. Answers how many line ends came before it; none after the last. Where something else stands, `text`
     /// is the rest of that line. It ends where an object is longer than `bytes_max` and a line begins an event within it. Of what is
     /// longer than [`TEXT_BYTES_MAX`] `text` has the beginning, and a line end.
-    ///
-    /// # Errors
-    /// Whatever the reader answers.
     pub(crate) fn next(&mut self, text: &mut Vec<u8>, bytes_max: usize) -> io::Result<Option<u64>> {
         text.clear();
         let (mut begun, mut is_object, mut depth, mut quoted, mut escaped) =

@@ -123,8 +123,7 @@ impl Sharing<'_> {
         let mut unconfirmed = None;
         if typed.citation == Citation::Auto {
             let record = typed.record(&body, typed.at);
-            let found = Box::pin(self.client.find_authorisation(&record, self.freshness)).await;
-            let found = found?;
+            let found = Box::pin(self.client.find_authorisation(&record, self.freshness)).await?;
             leaf = found.leaf;
             unconfirmed = found.unconfirmed;
         }

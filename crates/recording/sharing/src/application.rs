@@ -93,9 +93,6 @@ pub struct ApplicationFilter {
 
 impl Sharing<'_> {
     /// Visits the matching applications that the caller may read, the oldest first.
-    ///
-    /// # Errors
-    /// That of `visit`, or if a call fails.
     pub async fn each_application<E: From<Error>>(
         &self,
         filter: ApplicationFilter,

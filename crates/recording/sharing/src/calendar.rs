@@ -94,9 +94,6 @@ impl Calendar {
 
 impl Sharing<'_> {
     /// Reads the calendars that a majority has adopted.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn calendar(&self) -> Result<Calendar> {
         let proof = if self.freshness == Freshness::Linearizable { Proof::Quorum } else { Proof::List };
         let ledger = Ledger { client: self.client, freshness: self.freshness, proof };

@@ -74,9 +74,6 @@ pub struct Search {
 
 impl Sharing<'_> {
     /// Visits the first matching entries, in the order of their publication.
-    ///
-    /// # Errors
-    /// That of `visit`, or if a call fails.
     pub async fn each_entry<E: From<Error>>(
         &self,
         search: Search,
@@ -99,9 +96,6 @@ impl Sharing<'_> {
     }
 
     /// All of an entry's records that the caller may read.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn entry_history(&self, entry: &Entry) -> Result<Vec<Event>> {
         let request =
             ListDossiersRequest { leaf_index: Some(entry.dossier.first.leaf.0), ..Default::default() };
@@ -112,9 +106,6 @@ impl Sharing<'_> {
     }
 
     /// Whether the rules in force let every bureau read the others' entries.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn is_catalogue_common(&self) -> Result<bool> {
         let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
         Ok(has_common_catalogue(RulesVersion(u8::try_from(rules).unwrap_or(u8::MAX))))

@@ -25,9 +25,6 @@ pub struct Draft {
 
 impl Draft {
     /// Completes and checks the record, and gives it a request ID.
-    ///
-    /// # Errors
-    /// If the record is invalid.
     pub fn prepare(&self, client: &Client) -> Result<Prepared> {
         let mut prepared = client.prepare(self.record.clone())?;
         if self.if_repeated.is_some() {

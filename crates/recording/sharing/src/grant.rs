@@ -104,9 +104,6 @@ pub struct GrantFilter {
 
 impl Sharing<'_> {
     /// The matching grants that the caller may read, the oldest first.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn grants(&self, filter: GrantFilter) -> Result<Vec<Grant>> {
         let mut grants = Vec::new();
         let add = |grant| {
@@ -119,9 +116,6 @@ impl Sharing<'_> {
     }
 
     /// As [`Self::grants`], for a list that may be too long to hold.
-    ///
-    /// # Errors
-    /// That of `visit`, or if a call fails.
     pub async fn each_grant<E: From<Error>>(
         &self,
         filter: GrantFilter,
@@ -200,9 +194,6 @@ impl Sharing<'_> {
     }
 
     /// Those of a grant's data sets that the catalogue now has as withdrawn or not shared.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn unshared_data_sets(&self, grant: &Grant) -> Result<Vec<String>> {
         let entries = self.entries_of(&grant.terms().data_sets).await?;
         let unshared = entries.into_iter().filter(|entry| ensure_shared(entry).is_err());

@@ -7,6 +7,17 @@
 //! A change keeps all that it does not name, including confidentiality. States follow from verified records.
 //!
 //! Must never: write to a ledger, print, or decide anything that is the rules' to decide.
+//!
+//! # Dossiers
+//!
+//! A *dossier* is a catalogue entry, application, grant, objection or recall, with the records that change or
+//! answer it. Index terms cannot find dossiers, so a member lists them (`ListDossiers`).
+//!
+//! - This crate computes a dossier's present state from its records. Each of those is proven, but the list is
+//!   not proven complete: the client trusts one member not to omit any.
+//! - Another bureau chooses how long a list is, so clients hold one page at a time. The watcher only counts,
+//!   commands sort their rows in a temporary file, and the console keeps [`Shares`] of the rows for each
+//!   bureau.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
@@ -26,7 +37,6 @@ mod names;
 pub mod objection;
 mod pages;
 pub mod recall;
-
 mod shares;
 mod sharing;
 pub mod waiting;
@@ -35,7 +45,6 @@ mod warning;
 pub use draft::Draft;
 pub use error::{Error, Refusal, RefusalKind, Result};
 pub use history::Event;
-
 pub use shares::Shares;
 pub use sharing::Sharing;
 pub use warning::{Warning, Warnings};

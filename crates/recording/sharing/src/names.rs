@@ -53,9 +53,6 @@ impl Sharing<'_> {
     }
 
     /// As [`Self::party`], to search existing records. Those may have any full `SCHEME:VALUE`.
-    ///
-    /// # Errors
-    /// As [`Self::party`].
     pub fn sought_party(&self, typed: &str) -> Result<String> {
         ensure_short("party", typed)?;
         if typed.contains(':') { self.qualified_party(typed, true) } else { self.party(typed) }

@@ -48,8 +48,7 @@ impl Pages<'_> {
         }
 
         self.request.page_size = i32::try_from(self.left).unwrap_or(i32::MAX);
-        let reading = Box::pin(self.sharing.client.dossiers(self.request.clone()));
-        let page = reading.await?;
+        let page = Box::pin(self.sharing.client.dossiers(self.request.clone())).await?;
 
         if !page.incomplete_bureaus.is_empty() {
             self.sharing.incomplete_bureaus.get_or_init(|| page.incomplete_bureaus);

@@ -30,9 +30,6 @@ pub struct Sharing<'a> {
 
 impl<'a> Sharing<'a> {
     /// Reads the names.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn open(client: &'a Client, freshness: Freshness) -> Result<Self> {
         Ok(Self {
             client,

@@ -133,9 +133,6 @@ impl Task {
 impl Sharing<'_> {
     /// Reads what waits for the caller's bureau. Days are those of this machine's time zone. Returns the calendars
     /// of this year, and of each other year in which days were counted.
-    ///
-    /// # Errors
-    /// That of `agenda`, or if a call fails.
     pub async fn waiting(
         &self,
         deadlines: Deadlines,

@@ -29,7 +29,7 @@ pub fn is_late_misuse(found: &LedgerRecord) -> bool {
     stub.verdict.0 & MISUSE.0 != 0
         && !stub.verdict.has(Flag::S04)
         && stub.accepted_at.0.abs_diff(stub.occurred_at.0) > LATE_MS
-        && !record.stream.as_ref().is_some_and(|it| is_import_stream(&it.id))
+        && !record.stream.as_ref().is_some_and(|stream| is_import_stream(&stream.id))
 }
 
 /// A digest that is equal for a report and its retries. `None` unless the record reports a side of an
@@ -37,8 +37,8 @@ pub fn is_late_misuse(found: &LedgerRecord) -> bool {
 #[must_use]
 pub fn repetition_key(record: &Record) -> Option<Hash> {
     let Record { submitter, occurred_at, .. } = *record;
-    let body = record.body.as_ref().filter(|it| {
-        matches!(it, Body::AccessExecuted(_) | Body::DataDelivered(_) | Body::DeliveryAcknowledged(_))
+    let body = record.body.as_ref().filter(|body| {
+        matches!(body, Body::AccessExecuted(_) | Body::DataDelivered(_) | Body::DeliveryAcknowledged(_))
     })?;
     let compared = Record { submitter, occurred_at, body: Some(body.clone()), ..Record::default() };
     Some(Suite::Blake3.hash(&[&compared.encode_to_vec()]))
@@ -67,6 +67,7 @@ pub struct KnownReport {
 pub struct Copies(BTreeSet<KnownReport>);
 
 impl Copies {
+    /// Notes a record if it is a readable report.
     pub fn add(&mut self, found: &LedgerRecord) {
         self.add_copy_of(found, found.leaf);
     }
@@ -77,6 +78,7 @@ impl Copies {
         self.0.extend(content(found).map(|content| KnownReport { submitter, occurred_at, content, leaf }));
     }
 
+    /// Adds all reports of `other`.
     pub fn append(&mut self, mut other: Self) {
         self.0.append(&mut other.0);
     }
@@ -91,7 +93,7 @@ impl Copies {
         let key = |content, leaf| KnownReport { submitter, occurred_at, content, leaf: LeafIndex(leaf) };
         let between = |first, last| self.0.range(key(first, 0)..=key(last, u64::MAX));
         let at_that_time = between(Hash([0; 32]), Hash([0xff; 32])).next();
-        let copies = at_that_time.and_then(|_| content(found)).map(|it| between(it, it));
-        copies.into_iter().flatten().map(|it| it.leaf)
+        let copies = at_that_time.and_then(|_| content(found)).map(|digest| between(digest, digest));
+        copies.into_iter().flatten().map(|copy| copy.leaf)
     }
 }

@@ -31,6 +31,7 @@ impl Corrections {
     pub fn printed(&self, record: &LedgerRecord) -> Vec<Corrected> {
         let mut previous: BTreeMap<&str, &String> = BTreeMap::new();
         let mut all = Vec::new();
+
         for correction in self.of(record) {
             let (field, value) = (correction.field_in(record), &correction.value);
             let was = previous.insert(field, value).cloned().or_else(|| stated_value(record, field));
@@ -61,7 +62,7 @@ fn stated_value(found: &LedgerRecord, path: &str) -> Option<String> {
     let record = dynamic(found.record.as_ref()?)?;
     let record = record.serialize_with_options(serde_json::value::Serializer, &options).ok()?;
     let roots = [&record[kind_name(found.stub.kind)], &record];
-    roots.into_iter().find_map(|root| path.split('.').try_fold(root, |it, name| it.get(name))).map(text)
+    roots.into_iter().find_map(|root| path.split('.').try_fold(root, |value, name| value.get(name))).map(text)
 }
 
 /// A list is written with spaces, and a leaf as its index.

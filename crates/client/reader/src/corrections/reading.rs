@@ -17,9 +17,6 @@ const REPEATED: Verdict = Verdict::NONE.with(Flag::S03).with(Flag::S04);
 
 impl Corrections {
     /// Reads all corrections, and the targets of those that were accepted at or after `since`.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(source: &dyn Source, since: UnixMillis) -> Result<Self> {
         let (mut corrections, _) = Self::scan(source, &of_kinds(&[Kind::Corrected]), None).await?;
         corrections.fetch_targets(source, since).await?;
@@ -28,9 +25,6 @@ impl Corrections {
 
     /// Reads the corrections of one of the caller's records. Also returns the record to which they apply: for a
     /// retry, that is the first report.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn of_own(source: &dyn Source, found: &LedgerRecord) -> Result<(LedgerRecord, Self)> {
         let copies = own_copies(source, found).await?;
         let first = copies.iter().min_by_key(|copy| copy.leaf).unwrap_or(found);
@@ -82,8 +76,9 @@ impl Corrections {
     /// Fetches the targets of the corrections that were accepted at or after `since`, which finds the retries
     /// that have no flag. It takes a call for each, so it is left to the reads in which they can matter.
     pub async fn fetch_targets(&mut self, source: &dyn Source, since: UnixMillis) -> Result<()> {
-        let recent = self.all().filter(|(_, it)| it.accepted_at >= since).map(|(target, _)| target);
-        let targets: BTreeSet<LeafIndex> = recent.filter(|it| !self.fetched.contains(it)).collect();
+        let recent =
+            self.all().filter(|(_, correction)| correction.accepted_at >= since).map(|(target, _)| target);
+        let targets: BTreeSet<LeafIndex> = recent.filter(|target| !self.fetched.contains(target)).collect();
         self.fetched.extend(&targets);
 
         let mut add = |found: &LedgerRecord| {

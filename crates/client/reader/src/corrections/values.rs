@@ -78,7 +78,8 @@ pub(super) fn dynamic(record: &Record) -> Option<DynamicMessage> {
 fn set(message: &mut DynamicMessage, path: &[&str], text: &str) -> Option<()> {
     let (name, below) = path.split_first()?;
     let field = message.descriptor().get_field_by_name(name)?;
-    let is_leaf = field.kind().as_message().is_some_and(|it| it.name() == "Leaf");
+    let is_leaf = field.kind().as_message().is_some_and(|inner| inner.name() == "Leaf");
+
     let value = match below {
         [] | ["index"] if is_leaf && text.trim().is_empty() => {
             message.clear_field(&field);
@@ -86,7 +87,7 @@ fn set(message: &mut DynamicMessage, path: &[&str], text: &str) -> Option<()> {
         }
         [] if is_leaf => return set(message, &[name, "index"], text),
         [] if field.is_list() => {
-            Value::List(items(text).into_iter().map(|it| scalar(&field, it)).collect::<Option<_>>()?)
+            Value::List(items(text).into_iter().map(|item| scalar(&field, item)).collect::<Option<_>>()?)
         }
         [] => scalar(&field, text)?,
         _ => return set(message.get_field_mut(&field).as_message_mut()?, below, text),
@@ -126,13 +127,14 @@ pub fn spelled(field: &str, text: &str) -> String {
 
 /// The values of a list, sorted. It may be written with spaces, with commas, or as JSON.
 pub fn items(text: &str) -> Vec<&str> {
-    let mut items: Vec<&str> = text.split([',', ' ', '[', ']', '"']).filter(|it| !it.is_empty()).collect();
+    let mut items: Vec<&str> =
+        text.split([',', ' ', '[', ']', '"']).filter(|item| !item.is_empty()).collect();
     items.sort_unstable();
     items
 }
 
 /// 32 bytes in hexadecimal or base64.
 pub fn digest(text: &str) -> Option<[u8; 32]> {
-    let from_hex = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok().and_then(|it| it.try_into().ok());
+    let from_hex = HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok().and_then(|bytes| bytes.try_into().ok());
     from_hex.or_else(|| STANDARD.decode(text).ok()?.try_into().ok())
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muniment_client::{Client, Error};
+use muniment_client::Client;
 use muniment_core::members::MemberList;
 use muniment_core::trust::TrustFile;
 use muniment_core::{BureauNumber, Reason, spelling};
@@ -38,15 +38,16 @@ impl Bureau {
 
 impl Bureaus {
     /// Reads the bureaus. Members' codes come from the trust file.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(client: &Client, freshness: Freshness) -> Result<Self> {
         // A checkpoint reveals members that joined after the trust file was written. Without one, none has.
         drop(Box::pin(client.checkpoint(None)).await);
         let mut bureaus = Self::of_trust(&client.current_trust());
-        let mut all = BTreeSet::from_iter(Box::pin(numbers(client, freshness)).await?);
+
+        // The parties include the bureaus without a member.
+        let parties = Box::pin(client.parties(freshness)).await?;
+        let mut all = BTreeSet::from_iter(parties.bureaus.iter().map(|known| known.bureau));
         all.extend(bureaus.0.keys());
+
         for number in all {
             match Box::pin(client.bureau_state(BureauNumber(number), freshness)).await {
                 Ok(state) => bureaus.add(number, state),
@@ -81,9 +82,6 @@ impl Bureaus {
 
     /// The members that the client knows, and the bureau `number`. Unlike [`Self::read`], this works while
     /// nothing is cosigned.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn with(client: &Client, number: Option<u32>, freshness: Freshness) -> Result<Self> {
         let mut bureaus = Self::of_trust(&client.current_trust());
         if let Some(number) = number.filter(|number| *number != 0 && !bureaus.0.contains_key(number)) {
@@ -123,10 +121,12 @@ impl Bureaus {
         if text == "0" {
             return Ok(BureauNumber(0));
         }
+
         let text = &*spelling::text(text);
         let number: Option<u32> = text.parse().ok();
         let is_named = |bureau: &Bureau| bureau.names().iter().any(|name| name.eq_ignore_ascii_case(text));
         let found = self.0.iter().find(|(found, bureau)| number == Some(**found) || is_named(bureau));
+
         found.map(|(number, _)| BureauNumber(*number)).ok_or_else(|| {
             let known: Vec<String> = self.0.keys().map(|number| self.name(BureauNumber(*number))).collect();
             UsageError(format!(
@@ -135,9 +135,4 @@ impl Bureaus {
             ))
         })
     }
-}
-
-/// Returns candidate bureau numbers, including those of bureaus without a member.
-async fn numbers(client: &Client, freshness: Freshness) -> Result<Vec<u32>, Error> {
-    Ok(client.parties(freshness).await?.bureaus.iter().map(|bureau| bureau.bureau).collect())
 }

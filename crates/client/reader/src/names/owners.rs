@@ -18,6 +18,7 @@ pub(crate) type Adopted = (BureauNumber, PartyList, UnixMillis);
 /// A name in a record, with its owners.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Party {
+    /// As the record spells it.
     #[prost(string, tag = "1")]
     pub name: String,
     /// The first of its bureau's own names, if that differs from `name`.
@@ -66,6 +67,7 @@ impl Party {
 
 /// The party lists over time.
 pub struct Owners {
+    /// The lists in force.
     pub today: Parties,
     /// Every list that was adopted, ascending by leaf.
     lists: Vec<Adopted>,
@@ -76,6 +78,7 @@ pub struct Owners {
 }
 
 impl Owners {
+    /// `lists` may be in any order.
     pub fn new(today: Parties, mut lists: Vec<Adopted>, joined: BTreeMap<BureauNumber, LeafIndex>) -> Self {
         lists.sort_by_key(|(_, list, _)| list.leaf);
         Self { today, lists, joined, states: Mutex::default() }
@@ -92,12 +95,14 @@ impl Owners {
         let occurred = self.lists[..recorded].partition_point(|(.., adopted)| *adopted <= claimed);
         let [at_claimed, at_leaf] =
             [occurred, recorded].map(|adopted| self.names_after(adopted).owner(&name));
+
         let mut owners: Vec<u32> =
-            [at_claimed, at_leaf, self.today.owner(&name)].iter().flatten().map(|it| it.0).collect();
+            [at_claimed, at_leaf, self.today.owner(&name)].iter().flatten().map(|owner| owner.0).collect();
         owners.dedup();
+
         let first_name = self.today.names_of(&name).first().filter(|first| **first != name).cloned();
         let owner = at_leaf.filter(|owner| self.has_joined(*owner, leaf));
-        let [owner, owner_then] = [owner, at_claimed].map(|bureau| bureau.map(|it| it.0));
+        let [owner, owner_then] = [owner, at_claimed].map(|bureau| bureau.map(|number| number.0));
         Party { name, first_name, owners, was_open: at_leaf.is_none(), owner_then, owner }
     }
 
@@ -124,11 +129,13 @@ impl Owners {
 
         Arc::clone(states.entry(adopted).or_insert_with(|| {
             let mut names = Names::default();
-            for it in self.today.bureaus() {
-                let bureau = BureauNumber(it.bureau);
-                let list =
-                    self.lists[..adopted].iter().rfind(|(of, ..)| *of == bureau).map(|it| it.1.clone());
-                names.add_bureau(bureau, it.own_names.iter().cloned(), it.is_suspended, list);
+            for known in self.today.bureaus() {
+                let bureau = BureauNumber(known.bureau);
+                let list = self.lists[..adopted]
+                    .iter()
+                    .rfind(|(of, ..)| *of == bureau)
+                    .map(|adoption| adoption.1.clone());
+                names.add_bureau(bureau, known.own_names.iter().cloned(), known.is_suspended, list);
             }
             Arc::new(names)
         }))

@@ -21,14 +21,12 @@ pub struct Parties {
 
 impl Parties {
     /// Asks one member.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(client: &Client, freshness: Freshness) -> Result<Self> {
         let found = Box::pin(client.parties(freshness)).await?;
         Ok(Self::new(found.rules >= RulesVersion::PARTIES.0.into(), found.bureaus))
     }
 
+    /// From the bureaus as `ListParties` gives them.
     pub fn new(has_lists: bool, bureaus: Vec<BureauParties>) -> Self {
         Self { has_lists, owners: Owners::new(&bureaus), bureaus }
     }
@@ -47,13 +45,13 @@ impl Parties {
     /// One bureau.
     #[must_use]
     pub fn of(&self, bureau: BureauNumber) -> Option<&BureauParties> {
-        self.bureaus().find(|it| it.bureau == bureau.0)
+        self.bureaus().find(|known| known.bureau == bureau.0)
     }
 
     /// A bureau's list: titles by entry.
     #[must_use]
     pub fn list(&self, bureau: BureauNumber) -> BTreeMap<String, String> {
-        let words = self.of(bureau).into_iter().flat_map(|it| &it.parties);
+        let words = self.of(bureau).into_iter().flat_map(|known| &known.parties);
         words.map(|word| (word.code.clone(), word.label.clone())).collect()
     }
 

@@ -19,6 +19,7 @@ impl Supervisors {
         self.0.insert((bureau, from), roles.any(|role| role == Role::Supervisor as i64));
     }
 
+    /// Whether a bureau was a supervisor at a leaf.
     pub fn has_role(&self, bureau: BureauNumber, at: LeafIndex) -> bool {
         self.0.range((bureau, LeafIndex(0))..=(bureau, at)).next_back().is_some_and(|(_, has_role)| *has_role)
     }

@@ -19,11 +19,11 @@ use crate::{Parties, Result, Source};
 #[derive(Debug, Default, Serialize)]
 pub struct BureauNames {
     /// Its own names, those on its party list, and those under its prefixes that occur in the period.
-    pub names: Vec<String>,
+    pub(super) names: Vec<String>,
     /// The prefixes on its party list.
-    pub prefixes: Vec<String>,
+    pub(super) prefixes: Vec<String>,
     /// With prefixes, later leaves than this tree size may have further names.
-    pub tree_size: Option<u64>,
+    pub(super) tree_size: Option<u64>,
 }
 
 impl BureauNames {
@@ -39,9 +39,13 @@ impl BureauNames {
         within: &Question,
     ) -> Result<Self> {
         let Some(known) = parties.of(bureau) else { return Ok(Self::default()) };
-        let (prefixes, listed): (Vec<_>, Vec<_>) =
-            known.parties.iter().map(|it| it.code.clone()).partition(|it| Entry(it).prefix().is_some());
+        let (prefixes, listed): (Vec<_>, Vec<_>) = known
+            .parties
+            .iter()
+            .map(|word| word.code.clone())
+            .partition(|entry| Entry(entry).prefix().is_some());
         let names = [known.own_names.clone(), listed].concat();
+
         let Some(prefix) = prefixes.first() else { return Ok(Self { names, prefixes, tree_size: None }) };
         if within.occurred.or(within.accepted).is_none_or(|period| period.from_ms == 0) {
             let why = format!(
@@ -49,6 +53,7 @@ impl BureauNames {
             );
             return Err(UsageError(why).into());
         }
+
         let field = if side == Side::Consumer { Field::Consumer } else { Field::Provider };
         let mut found_names = BTreeSet::new();
         let mut visit = |found: &LedgerRecord| {
@@ -56,27 +61,31 @@ impl BureauNames {
             let terms = record::kind(record).map(|kind| terms_of(record, kind)).unwrap_or_default();
             let stated = terms
                 .iter()
-                .filter(|it| it.field == field)
-                .map(|it| String::from_utf8_lossy(it.value()).into_owned());
-            let corrected = if let Some(Body::Corrected(it)) = &record.body {
-                Some(spelled("provider", &it.value))
+                .filter(|term| term.field == field)
+                .map(|term| String::from_utf8_lossy(term.value()).into_owned());
+
+            let corrected = if let Some(Body::Corrected(correction)) = &record.body {
+                Some(spelled("provider", &correction.value))
             } else {
                 None
             };
+
             let is_covered = |name: &String| {
-                prefixes.iter().any(|it| Entry(it).covers(name))
+                prefixes.iter().any(|entry| Entry(entry).covers(name))
                     && (known.is_suspended || parties.owner(name) == Some(bureau))
             };
             found_names.extend(
                 stated
                     .chain(corrected)
-                    .filter(|it| muniment_core::identifier::Identifier::parse(it).is_ok())
+                    .filter(|name| muniment_core::identifier::Identifier::parse(name).is_ok())
                     .filter(is_covered),
             );
             Ok(())
         };
-        let occurred =
-            within.occurred.and_then(|it| days(it.from_ms, if it.to_ms == 0 { u64::MAX } else { it.to_ms }));
+
+        let occurred = within
+            .occurred
+            .and_then(|period| days(period.from_ms, if period.to_ms == 0 { u64::MAX } else { period.to_ms }));
         let Question { flags_any, kinds, submitters, accepted, .. } = within.clone();
         let basis = source
             .scan(
@@ -84,8 +93,10 @@ impl BureauNames {
                 &mut visit,
             )
             .await?;
+
         let accepted = Some(muniment_core::v1::Period { from_ms: earliest_acceptance(within), to_ms: 0 });
         source.scan(Question { accepted, ..of_kinds(&[Kind::Corrected]) }, &mut visit).await?;
+
         found_names.retain(|name| !names.contains(name));
         Ok(Self {
             names: names.into_iter().chain(found_names).collect(),

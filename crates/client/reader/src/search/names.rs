@@ -15,7 +15,9 @@ pub(crate) const EARLIER_IMPORTS: &str = "rows that release 0.2.0 or earlier imp
 
 /// The ledger's data that is needed to resolve names.
 pub struct Names {
+    /// Resolves a typed bureau.
     pub bureaus: Bureaus,
+    /// Gives a bureau's names, and a name's owner.
     pub parties: Parties,
     /// Whether the ledger may have the imports of an earlier release.
     pub(crate) is_old: bool,
@@ -31,6 +33,7 @@ pub(crate) struct Lists<'a> {
 }
 
 impl Names {
+    /// Asks one member.
     pub async fn read(ledger: Ledger<'_>) -> Result<Self> {
         let bureaus = Bureaus::read(ledger.client, ledger.freshness).await?;
         let parties = Parties::read(ledger.client, ledger.freshness).await?;
@@ -41,7 +44,7 @@ impl Names {
 impl Lists<'_> {
     /// Every spelling of data sets, licences or exchange IDs.
     pub(crate) fn values(&mut self, typed: &[Spellings]) -> Vec<String> {
-        let all = typed.iter().map(|it| it.searched(self.names.is_old)).collect();
+        let all = typed.iter().map(|spellings| spellings.searched(self.names.is_old)).collect();
         self.within_limit(all)
     }
 
@@ -52,23 +55,27 @@ impl Lists<'_> {
         typed: &[String],
         listed: &BTreeMap<String, BureauNames>,
     ) -> Result<Vec<String>, UsageError> {
-        let (Names { bureaus, parties, is_old }, mut all) = (self.names, Vec::new());
+        let Names { bureaus, parties, is_old } = self.names;
+        let mut all = Vec::new();
+
         for name in typed {
             let mut spellings = Spellings::of_party(name, bureaus, parties)?.searched(*is_old);
             match listed.get(name) {
                 Some(listed) => spellings.extend(listed.names.iter().cloned()),
                 None => self.warnings.extend(unlisted(&spellings[0], typed, self.names)),
             }
+
             let names = spellings
                 .iter()
                 .flat_map(|name| std::iter::once(name).chain(parties.names_of(name)))
                 .cloned();
             let (owned, mut others): (Vec<_>, Vec<_>) =
-                names.partition(|it| self.owner.is_some() && parties.owner(it) == self.owner);
+                names.partition(|spelled| self.owner.is_some() && parties.owner(spelled) == self.owner);
             if owned.is_empty() {
                 all.push(others);
                 continue;
             }
+
             others.sort_unstable();
             others.dedup();
             let warning =
@@ -76,6 +83,7 @@ impl Lists<'_> {
             self.warnings.extend((!others.is_empty()).then_some(warning));
             all.push(owned);
         }
+
         if listed.is_empty() {
             return Ok(self.within_limit(all));
         }
@@ -85,15 +93,18 @@ impl Lists<'_> {
 
     /// Each name's first spelling, and as many of the others as a question can have.
     fn within_limit(&mut self, spellings: Vec<Vec<String>>) -> Vec<String> {
-        let (mut values, mut left_out) = (Vec::new(), 0);
+        let mut values = Vec::new();
+        let mut left_out = 0;
         let ranked = spellings.into_iter().flat_map(|all| all.into_iter().enumerate());
         let (first, others): (Vec<_>, Vec<_>) = ranked.partition(|(rank, _)| *rank == 0);
+
         for (rank, value) in first.into_iter().chain(others) {
             if values.contains(&value) {
                 continue;
             }
             if rank == 0 || values.len() < VALUES_MAX { values.push(value) } else { left_out += 1 }
         }
+
         let warning = format!(
             "NOT SEARCHED: {left_out} other spellings, because a question has at most {VALUES_MAX} values"
         );
@@ -104,12 +115,14 @@ impl Lists<'_> {
 
 /// What a search for a bureau's own name leaves out, unless the user has typed names of its list too.
 fn unlisted(name: &String, typed: &[String], Names { bureaus, parties, .. }: &Names) -> Option<String> {
-    let bureau = parties.bureaus().find(|it| it.own_names.contains(name) && !it.parties.is_empty())?;
+    let bureau =
+        parties.bureaus().find(|bureau| bureau.own_names.contains(name) && !bureau.parties.is_empty())?;
     let is_listed =
         |other: &String| !bureau.own_names.contains(other) && parties.owner(other) == parties.owner(name);
     if typed.iter().any(is_listed) {
         return None;
     }
+
     let (count, short) = (bureau.parties.len(), bureaus.name(BureauNumber(bureau.bureau)));
     Some(format!(
         "NOT SEARCHED: the {count} entries of {short}'s party list; to include them, write {short:?} instead of {name}"

@@ -44,8 +44,9 @@ pub struct Plan {
     pub parts: Vec<Question>,
     /// Why some records of a typed name may be missing from the answers.
     pub warnings: Vec<String>,
-    /// The prefixes whose names were found by a scan, and the tree size that it covered.
+    /// The prefixes whose names were found by a scan.
     prefixes: Vec<String>,
+    /// The tree size that this scan covered.
     pub tree_size: Option<u64>,
 }
 
@@ -89,23 +90,26 @@ impl Plan {
             exchanges: lists.values(search.exchanges),
             ..search.rest.clone()
         };
+
         let parts = split(&whole);
         parts
             .iter()
             .try_for_each(Question::check)
             .map_err(|error| UsageError(format!("the question's {error}")))?;
+
         let Question { providers, consumers, data_sets, licences, exchanges, .. } = &whole;
         let is_by_name =
-            [providers, consumers, data_sets, licences, exchanges].iter().any(|it| !it.is_empty());
+            [providers, consumers, data_sets, licences, exchanges].iter().any(|values| !values.is_empty());
         lists.warnings.extend((names.is_old && is_by_name).then(|| EARLIER_IMPORTS.to_owned()));
+
         let bureaus = || listed.iter().flat_map(BTreeMap::values);
-        let prefixes = bureaus().flat_map(|it| it.prefixes.clone()).collect();
+        let prefixes = bureaus().flat_map(|bureau| bureau.prefixes.clone()).collect();
         Ok(Self {
             whole,
             parts,
             warnings: lists.warnings,
             prefixes,
-            tree_size: bureaus().filter_map(|it| it.tree_size).min(),
+            tree_size: bureaus().filter_map(|bureau| bureau.tree_size).min(),
         })
     }
 
@@ -114,10 +118,12 @@ impl Plan {
         if let ([only], []) = (&self.parts[..], &self.prefixes[..]) {
             return Ok(only);
         }
+
         let why = match self.prefixes.first() {
             Some(prefix) => format!("no question can prove that the prefix {prefix} has no further names"),
             None => format!("this search needs {} questions", self.parts.len()),
         };
+
         let options = |part: &Question| {
             let sides = [("provider", &part.providers), ("consumer", &part.consumers)];
             let options = sides
@@ -135,8 +141,7 @@ impl Plan {
 }
 
 /// Splits a question with too many providers or consumers into questions that together have its matches.
-#[must_use]
-pub fn split(question: &Question) -> Vec<Question> {
+fn split(question: &Question) -> Vec<Question> {
     let parts = |names: &[String]| {
         if names.is_empty() {
             vec![Vec::new()]
@@ -144,9 +149,10 @@ pub fn split(question: &Question) -> Vec<Question> {
             names.chunks(VALUES_MAX).map(<[_]>::to_vec).collect()
         }
     };
+
     let rest = Question { providers: Vec::new(), consumers: Vec::new(), ..question.clone() };
-    let pairs = parts(&question.providers)
-        .into_iter()
-        .flat_map(|providers| parts(&question.consumers).into_iter().map(move |it| (providers.clone(), it)));
+    let pairs = parts(&question.providers).into_iter().flat_map(|providers| {
+        parts(&question.consumers).into_iter().map(move |consumers| (providers.clone(), consumers))
+    });
     pairs.map(|(providers, consumers)| Question { providers, consumers, ..rest.clone() }).collect()
 }

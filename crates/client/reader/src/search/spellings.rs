@@ -21,7 +21,7 @@ impl Spellings {
     /// Parses a `SCHEME:VALUE`. If it is already valid and normalised, it comes first unchanged.
     pub fn of_identifier(text: &str) -> Result<Self, String> {
         let mut all = spelling::spellings(text).map_err(|error| format!("no record can have it: {error}"))?;
-        all.sort_by_key(|it| it != text || spelling::text(text) != text);
+        all.sort_by_key(|spelled| spelled != text || spelling::text(text) != text);
         Ok(Self(all))
     }
 
@@ -30,18 +30,20 @@ impl Spellings {
         if text.contains(':') {
             return Self::of_identifier(text).map_err(|error| UsageError(format!("{text:?}: {error}")));
         }
-        let bureau = parties.of(bureaus.find(text)?).filter(|it| !it.own_names.is_empty());
+        let bureau = parties.of(bureaus.find(text)?).filter(|bureau| !bureau.own_names.is_empty());
         Ok(Self(
             bureau.ok_or_else(|| UsageError("the ledger itself is no party".to_owned()))?.own_names.clone(),
         ))
     }
 
+    /// A free text in its normalised form, and as it was typed.
     pub fn of_text(text: &str) -> Self {
         let mut all = vec![spelling::text(text).into_owned(), text.to_owned()];
         all.dedup();
         Self(all)
     }
 
+    /// Parses an exchange ID.
     pub fn of_exchange(text: &str) -> Result<Self, String> {
         let all = Self::of_text(text);
         if !(1..=EXCHANGE_BYTES_MAX).contains(&all.0[0].len()) || all.0[0].contains(char::is_control) {
@@ -49,6 +51,7 @@ impl Spellings {
                 "no record can have it: an ID is one line of 1 to {EXCHANGE_BYTES_MAX} bytes"
             ));
         }
+
         match personal_data::find_in_code(&all.0[0]) {
             // A serial number can look like a resident number.
             None | Some(PersonalData::ResidentNumber) => Ok(all),
@@ -60,12 +63,12 @@ impl Spellings {
     /// decomposed accents, a web server's escapes, and no-break and ideographic spaces.
     pub fn searched(&self, with_earlier: bool) -> Vec<String> {
         let mut all = self.0.clone();
-        for it in self.0.iter().filter(|_| with_earlier) {
+        for spelled in self.0.iter().filter(|_| with_earlier) {
             let earlier = [
-                it.nfd().collect(),
-                as_logged(it),
-                it.replace("%20", "%C2%A0"),
-                it.replace("%20", "%E3%80%80"),
+                spelled.nfd().collect(),
+                as_logged(spelled),
+                spelled.replace("%20", "%C2%A0"),
+                spelled.replace("%20", "%E3%80%80"),
             ];
             for other in earlier {
                 let is_possible = Identifier::parse(&other).is_ok() || other.len() <= EXCHANGE_BYTES_MAX;

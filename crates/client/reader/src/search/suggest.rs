@@ -24,10 +24,13 @@ pub async fn suggestions(ledger: Ledger<'_>, parties: &Parties, question: &Quest
     if providers.iter().chain(consumers).chain(data_sets).any(|name| name.ends_with('*')) {
         return vec!["a query matches whole names: `*` is no wildcard in it".to_owned()];
     }
+
     let untitled = |code: &String| Word { code: code.clone(), label: String::new() };
-    let mut names: Vec<Word> = parties.bureaus().flat_map(|it| it.own_names.iter().map(untitled)).collect();
-    names.extend(parties.bureaus().flat_map(|it| it.parties.iter().cloned()));
+    let mut names: Vec<Word> =
+        parties.bureaus().flat_map(|bureau| bureau.own_names.iter().map(untitled)).collect();
+    names.extend(parties.bureaus().flat_map(|bureau| bureau.parties.iter().cloned()));
     names.retain(|word| !word.code.ends_with('*'));
+
     let filter = RecordFilter { kinds: vec![Kind::CataloguePublished.number().into()], ..Default::default() };
     let options = ListOptions {
         filter: Some(filter),
@@ -35,6 +38,7 @@ pub async fn suggestions(ledger: Ledger<'_>, parties: &Parties, question: &Quest
         freshness: ledger.freshness,
         ..ListOptions::default()
     };
+
     let mut entries = std::pin::pin!(ledger.client.list(options).take(ENTRIES_MAX));
     let mut catalogue = Vec::new();
     // Suggestions are optional, so a failed read only cuts them short.
@@ -44,6 +48,7 @@ pub async fn suggestions(ledger: Ledger<'_>, parties: &Parties, question: &Quest
             catalogue.push(Word { code: entry.data_set, label: entry.title });
         }
     }
+
     let options = [
         ("data set", data_sets, &catalogue),
         ("provider", providers, &names),
@@ -59,6 +64,7 @@ fn closest(queried: &[String], known: &[Word]) -> Vec<String> {
     if known.iter().any(|word| queried.contains(&word.code)) {
         return Vec::new();
     }
+
     let value =
         |name: &str| name.split_once(':').map_or(name, |(_, value)| value).replace("%20", " ").to_lowercase();
     let queried: Vec<String> = queried.iter().map(|name| value(name)).collect();
@@ -73,14 +79,18 @@ fn closest(queried: &[String], known: &[Word]) -> Vec<String> {
         };
         queried.iter().map(of).fold(0.0, f64::max)
     };
-    let scored =
-        known.iter().map(|it| (similarity(value(&it.code)).max(similarity(it.label.to_lowercase())), it));
+
+    let scored = known
+        .iter()
+        .map(|word| (similarity(value(&word.code)).max(similarity(word.label.to_lowercase())), word));
     let mut close: Vec<_> = scored.filter(|(score, _)| *score >= SIMILARITY_MIN).collect();
     close.sort_by(|(one, _), (other, _)| other.total_cmp(one));
+
     let mut seen = std::collections::BTreeSet::new();
     let distinct = close.into_iter().map(|(_, word)| word).filter(|word| seen.insert(&word.code));
-    let in_words =
-        |it: &Word| if it.label.is_empty() { it.code.clone() } else { format!("{} ({})", it.code, it.label) };
+    let in_words = |word: &Word| {
+        if word.label.is_empty() { word.code.clone() } else { format!("{} ({})", word.code, word.label) }
+    };
     distinct.take(OFFERED_MAX).map(in_words).collect()
 }
 

@@ -114,7 +114,6 @@ struct Caller {
     mix: Option<Arc<Mix>>,
 }
 
-/// What one worker counted in the window.
 #[derive(Default)]
 struct Samples {
     times: Vec<Duration>,
@@ -138,7 +137,6 @@ pub(super) struct Plan<'a> {
     pub(super) library: &'a [OsString],
 }
 
-/// What all workers counted in the window.
 #[derive(Default)]
 pub(super) struct Measured {
     pub(super) at_leader: Vec<Duration>,

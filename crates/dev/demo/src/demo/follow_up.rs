@@ -116,8 +116,8 @@ async fn appoint(stage: &Stage) -> anyhow::Result<()> {
 /// A record's view for one bureau, also in words.
 async fn view(client: &Client, leaf: LeafIndex) -> anyhow::Result<(View, Vec<String>)> {
     let ledger = Ledger { client, freshness: Freshness::Linearizable, proof: Proof::Quorum };
-    let mut reader = Evaluator::open(&ledger, UnixMillis(0)).await?;
-    let view = reader.views(&[ledger.get(leaf).await?]).await?.pop().context("a record has a view")?;
-    let lines = view.in_words(&reader.bureaus);
+    let mut evaluator = Evaluator::open(&ledger, UnixMillis(0)).await?;
+    let view = evaluator.views(&[ledger.get(leaf).await?]).await?.pop().context("a record has a view")?;
+    let lines = view.in_words(&evaluator.bureaus);
     Ok((view, lines))
 }

@@ -25,7 +25,6 @@ pub(super) struct ClientVerifier {
     algorithms: WebPkiSupportedAlgorithms,
 }
 
-/// Verifies that the server is the node that was called.
 #[derive(Debug)]
 pub(super) struct NodeVerifier {
     trust: Arc<Trust>,

@@ -49,13 +49,13 @@ pub(super) async fn read(
     };
     let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
     let ledger = Ledger { client, freshness: options.freshness, proof };
-    let mut reader = Evaluator::open(&ledger, since).await?;
+    let mut evaluator = Evaluator::open(&ledger, since).await?;
 
-    let views = reader.views(subjects).await?;
+    let views = evaluator.views(subjects).await?;
     let mut links: BTreeSet<Link> = subjects.iter().flat_map(named_in_case).collect();
     for (report, view) in subjects.iter().zip(&views).filter(|(_, view)| view.is_in_question()) {
-        links.extend(reader.other_half(report.leaf).map(Link::Record));
-        links.extend(reader.linked_copies(report.leaf).map(Link::Record));
+        links.extend(evaluator.other_half(report.leaf).map(Link::Record));
+        links.extend(evaluator.linked_copies(report.leaf).map(Link::Record));
         links.extend(paperwork(report, view));
     }
 

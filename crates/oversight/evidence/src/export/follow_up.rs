@@ -31,29 +31,35 @@ impl FollowUp {
         if client.parties(options.freshness).await?.rules < RulesVersion::FOLLOW_UP.0.into() {
             return Ok(found);
         }
+
         let proof = if options.is_stale() { Proof::List } else { Proof::Quorum };
         let ledger = Ledger { client, freshness: options.freshness, proof };
         for view in Evaluator::open(&ledger, since).await?.followed_up(selected).await? {
             let (open, secret): (Vec<_>, Vec<_>) =
-                view.cases.iter().partition(|it| it.ground.is_some() && !it.is_confidential);
-            let secret: BTreeSet<LeafIndex> = secret.iter().map(|it| it.leaf).collect();
+                view.cases.iter().partition(|case| case.ground.is_some() && !case.is_confidential);
+            let secret: BTreeSet<LeafIndex> = secret.iter().map(|case| case.leaf).collect();
+
             for case in open {
-                let closing = case.closing.as_ref().filter(|it| !it.is_confidential).map(|it| it.leaf);
-                found.leaves.extend(
-                    closing
-                        .into_iter()
-                        .chain([case.leaf])
-                        .map(|leaf| (leaf, (BureauNumber(case.supervisor), view.leaf))),
-                );
+                let closing = case
+                    .closing
+                    .as_ref()
+                    .filter(|closing| !closing.is_confidential)
+                    .map(|closing| closing.leaf);
+                let origin = (BureauNumber(case.supervisor), view.leaf);
+                found.leaves.extend(closing.map(|leaf| (leaf, origin)));
+                found.leaves.insert(case.leaf, origin);
             }
-            for reply in view.replies.iter().filter(|it| !it.is_confidential && !secret.contains(&it.target))
+
+            for reply in
+                view.replies.iter().filter(|reply| !reply.is_confidential && !secret.contains(&reply.target))
             {
                 found.leaves.insert(reply.leaf, (BureauNumber(reply.bureau), view.leaf));
-                found
-                    .targets
-                    .extend(reply.note.is_for_all.then_some((reply.target, BureauNumber(view.submitter))));
+                if reply.note.is_for_all {
+                    found.targets.insert(reply.target, BureauNumber(view.submitter));
+                }
             }
         }
+
         found.leaves.retain(|leaf, _| !selected.contains_key(leaf));
         Ok(found)
     }

@@ -8,6 +8,7 @@ use muniment_core::v1::Question;
 use muniment_core::{Kind, LeafIndex};
 use muniment_findings::licences::flagged_use;
 use muniment_reader::licence_records::decided_licence;
+use muniment_reader::reads::of_kinds;
 use muniment_state_machine::rules::LICENCE_DECISIONS;
 
 use super::Options;
@@ -35,19 +36,21 @@ impl Licences {
         if self.0.is_empty() {
             return Ok(None);
         }
+
         let bureaus = Box::pin(client.parties(options.freshness)).await?.bureaus;
         let mut lacking = 0;
         for (issuer, licences) in self.0 {
-            let own_names = bureaus.iter().map(|it| &it.own_names).find(|names| names.contains(&issuer));
+            let own_names =
+                bureaus.iter().map(|bureau| &bureau.own_names).find(|names| names.contains(&issuer));
             let providers = own_names.cloned().unwrap_or_else(|| vec![issuer]);
-            let (mut issues, mut roots) = (BTreeSet::new(), BTreeMap::new());
+            let mut issues = BTreeSet::new();
+            let mut roots = BTreeMap::new();
+
             for licences in Vec::from_iter(licences.iter().cloned()).chunks(VALUES_MAX) {
-                let kinds = LICENCE_DECISIONS.map(|kind| kind.number().into()).into();
                 let question = Question {
                     providers: providers.clone(),
                     licences: licences.to_vec(),
-                    kinds,
-                    ..Question::default()
+                    ..of_kinds(&LICENCE_DECISIONS)
                 };
                 let mut answer = match options.ask(client, question.clone()).await {
                     // A bureau without the right may still have recorded the licence itself.
@@ -59,24 +62,23 @@ impl Licences {
                     }
                     answer => answer?,
                 };
+
                 while let Some(page) = answer.next_page().await? {
                     for found in &page.records {
                         let Some((_, licence)) = decided_licence(found) else { continue };
-                        let is_issue = found.stub.kind == Kind::LicenceIssued.number();
-                        issues.extend(is_issue.then(|| licence.clone()));
-                        visit(
-                            found,
-                            if is_issue {
-                                found.leaf
-                            } else {
-                                *roots.entry(licence.clone()).or_insert(found.leaf)
-                            },
-                        );
+
+                        if found.stub.kind == Kind::LicenceIssued.number() {
+                            issues.insert(licence.clone());
+                            visit(found, found.leaf);
+                        } else {
+                            visit(found, *roots.entry(licence.clone()).or_insert(found.leaf));
+                        }
                     }
                 }
             }
             lacking += licences.len().saturating_sub(issues.len());
         }
+
         Ok((lacking > 0).then(|| {
             format!(
                 "the package lacks the issue and the changes of {lacking} licences whose use is flagged, because they are \

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::parties::list_name;
-use muniment_core::v1::Question;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, Reason};
+use muniment_reader::reads::of_kinds;
 
 use super::selection::Selection;
 use super::{Options, titles};
@@ -25,43 +25,50 @@ pub(super) async fn collect(
     if selection.leaves.is_empty() {
         return Ok(Default::default());
     }
-    let kinds = NAMING.map(|it| it.number().into()).into();
-    let mut answer = options.ask(client, Question { kinds, ..Question::default() }).await?;
-    let (roster, mut bureaus) = (client.roster_with(options.freshness).await?, Bureaus::default());
+
+    let mut answer = options.ask(client, of_kinds(&NAMING)).await?;
+    let roster = client.roster_with(options.freshness).await?;
+    let mut bureaus = Bureaus::default();
     let lists = client.parties(options.freshness).await?.bureaus;
+
     // Approvals that were withdrawn look like any other, so the ledger's state decides which count.
-    let is_current = |found: &&LedgerRecord| match found.record.as_ref().and_then(|it| it.body.as_ref()) {
-        Some(Body::VocabularyAdopted(list)) => lists.iter().any(|it| {
-            (it.version, &it.parties) == (list.version, &list.words)
-                && list.name == list_name(BureauNumber(it.bureau))
-        }),
-        _ => true,
-    };
+    let is_current =
+        |found: &&LedgerRecord| match found.record.as_ref().and_then(|record| record.body.as_ref()) {
+            Some(Body::VocabularyAdopted(list)) => lists.iter().any(|known| {
+                (known.version, &known.parties) == (list.version, &list.words)
+                    && list.name == list_name(BureauNumber(known.bureau))
+            }),
+            _ => true,
+        };
     while let Some(page) = answer.next_page().await? {
         for found in page.records.iter().filter(is_current) {
             bureaus.add((&roster, &selection.parties), found.leaf, &found.stub, found.record.as_ref());
         }
     }
+
     let codes = bureaus.codes(&roster);
     let parties = selection.parties.iter().filter_map(|party| codes.get(party));
     let concerned: BTreeSet<BureauNumber> = selection.leaves.values().chain(parties).copied().collect();
-    let (mut leaves, mut unnamed) = (BTreeSet::new(), Vec::new());
+
+    let mut leaves = BTreeSet::new();
+    let mut unnamed = Vec::new();
     leaves.extend(bureaus.titles.values().flat_map(|title| &title.leaves));
     // Number 0 is the ledger itself.
     for bureau in concerned.into_iter().filter(|bureau| bureau.0 != 0) {
-        let mut own = bureaus.agreements.iter().filter(|it| it.bureau == bureau);
+        let mut own = bureaus.agreements.iter().filter(|agreement| agreement.bureau == bureau);
         let state = match client.bureau_state(bureau, options.freshness).await {
             Err(error) if error.reason() == Some(Reason::NotFound) => continue,
             state => state?,
         };
-        let registration = own.clone().find(|it| it.code.as_ref() == Some(&state.code));
-        match own.rfind(|it| it.name == state.name) {
-            Some(current) => {
-                leaves.extend(registration.into_iter().chain([current]).flat_map(|it| &it.leaves))
-            }
+
+        let registration = own.clone().find(|agreement| agreement.code.as_ref() == Some(&state.code));
+        match own.rfind(|agreement| agreement.name == state.name) {
+            Some(current) => leaves
+                .extend(registration.into_iter().chain([current]).flat_map(|agreement| &agreement.leaves)),
             None => unnamed.push(bureau.to_string()),
         }
     }
+
     if selection.leaves.len() + leaves.len() > RECEIPTS_MAX {
         return Ok((BTreeSet::new(), vec!["the package is too full for the bureaus' names".to_owned()]));
     }

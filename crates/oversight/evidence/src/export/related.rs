@@ -39,6 +39,7 @@ impl Related {
             self.origins.remove(&oldest);
             *count -= 1;
         }
+
         queue.push_back(leaf);
         self.origins.insert(leaf, (submitter, root));
         *count += 1;
@@ -54,6 +55,7 @@ impl Related {
         for ((bureau, _), queue) in self.queues {
             by_bureau.entry(bureau).or_default().extend(queue.into_iter().rev().enumerate());
         }
+
         let mut all = Vec::new();
         for (bureau, mut leaves) in by_bureau {
             leaves.sort_unstable();
@@ -70,7 +72,9 @@ mod tests {
 
     #[test]
     fn a_flood_keeps_its_latest_and_displaces_no_other_bureau() {
-        let (mut related, honest, rival) = (Related::default(), BureauNumber(1), BureauNumber(2));
+        let mut related = Related::default();
+        let honest = BureauNumber(1);
+        let rival = BureauNumber(2);
         (100..105).for_each(|leaf| related.add(LeafIndex(leaf), honest, LeafIndex(0)));
         (200..5_200).for_each(|leaf| related.add(LeafIndex(leaf), rival, LeafIndex(1 + leaf % 2)));
         assert_eq!((related.seen, related.count()), (5_005, 2_005));

@@ -64,6 +64,7 @@ impl Selection {
         if background::is_subject(found) && !self.leaves.contains_key(&found.leaf) {
             self.subjects.push(found.clone());
         }
+
         self.licences.add(found);
         self.add(found);
         if self.leaves.len() > RECORDS_MAX {
@@ -120,7 +121,8 @@ impl Selection {
         client: &Client,
         options: &Options<'_>,
     ) -> Result<Vec<String>> {
-        let (mut related, licences) = (Related::default(), std::mem::take(&mut self.licences));
+        let mut related = Related::default();
+        let licences = std::mem::take(&mut self.licences);
         let add = |found: &LedgerRecord, root| {
             if !self.leaves.contains_key(&found.leaf) {
                 related.add(found.leaf, found.stub.submitter, root);
@@ -128,16 +130,18 @@ impl Selection {
             }
         };
         let lacking = Box::pin(licences.read(client, options, add)).await?;
+
         let mut retries = Box::pin(self.retries(client, options)).await?;
         let kinds = CHANGES.into_iter().chain([Kind::AuthorisationGranted, Kind::Corrected]);
         let question =
-            Question { kinds: kinds.map(|it| it.number().into()).collect(), ..Question::default() };
+            Question { kinds: kinds.map(|kind| kind.number().into()).collect(), ..Question::default() };
         let mut answer = options.ask(client, question).await?;
+
         // One pass is enough, because a change or a correction counts only after its target.
         while let Some(page) = answer.next_page().await? {
             for found in &page.records {
                 if let Some((key, root)) =
-                    target(found).and_then(|it| retries.remove_entry(&(it, found.stub.submitter)))
+                    target(found).and_then(|leaf| retries.remove_entry(&(leaf, found.stub.submitter)))
                 {
                     related.add(key.0, key.1, root);
                 }
@@ -150,6 +154,7 @@ impl Selection {
                 }
             }
         }
+
         let follow_up = match self.since {
             Some(since) => Box::pin(FollowUp::read(client, options, (&self.leaves, since))).await?,
             None => FollowUp::default(),
@@ -161,10 +166,12 @@ impl Selection {
                 related.add(leaf, submitter, leaf);
             }
         }
+
         let (seen, before) = (related.seen, self.leaves.len());
         let room = RECEIPTS_MAX.saturating_sub(before);
         let room = if related.count() > room { room.saturating_sub(NAMES_ROOM) } else { room };
         self.leaves.extend(related.take(room));
+
         let left_out = seen - (self.leaves.len() - before);
         let cut = (left_out > 0).then(|| {
             format!(
@@ -191,12 +198,16 @@ impl Selection {
         let Some(since) = self.since.filter(|_| !self.by_content.is_empty()) else {
             return Ok(BTreeMap::new());
         };
+
         let proof = if options.is_stale() { Proof::OwnBureau } else { Proof::Quorum };
         let corrections =
             Corrections::read(&Ledger { client, freshness: options.freshness, proof }, since).await?;
-        let others = corrections.reports().filter(|it| !self.leaves.contains_key(&it.leaf));
+
+        let others = corrections.reports().filter(|report| !self.leaves.contains_key(&report.leaf));
         Ok(others
-            .filter_map(|it| Some(((it.leaf, it.submitter), *self.by_content.get(&it.content)?)))
+            .filter_map(|report| {
+                Some(((report.leaf, report.submitter), *self.by_content.get(&report.content)?))
+            })
             .collect())
     }
 
@@ -219,7 +230,7 @@ impl Selection {
             return cited(record).filter(|grant| self.leaves.contains_key(grant));
         };
         let (submitter, root) =
-            self.leaves.get(&target).map(|it| (*it, target)).or_else(|| related.origin(target))?;
+            self.leaves.get(&target).map(|bureau| (*bureau, target)).or_else(|| related.origin(target))?;
         (submitter == found.stub.submitter).then_some(root)
     }
 }

@@ -9,12 +9,13 @@ use std::collections::BTreeMap;
 use muniment_client::{Answer, Class, Client, LedgerRecord};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::trust::TrustFile;
+use muniment_core::v1::Question;
 use muniment_core::v1::anchor::Anchored;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex, TreeSize, UnixMillis};
 use muniment_io::now;
 use muniment_proto::record_filter::RecordName;
+use muniment_reader::reads::{from_day_of, of_kinds};
 
 use super::{Options, Tokens};
 use crate::anchor::{OPAQUE_SYSTEM, cosigned};
@@ -22,8 +23,6 @@ use crate::package::entry::Entry;
 use crate::package::writer::Writer;
 use crate::token::check_opaque;
 use crate::{Fault, Progress, Result, Token};
-
-const DAY_MS: u64 = 86_400_000;
 
 /// The checkpoints under which receipts are made, and what was left out.
 #[derive(Debug, Default)]
@@ -44,8 +43,10 @@ impl Stamps {
         writer: &mut Writer,
     ) -> Result<Self> {
         let mut anchors = ask(client, options, since).await?;
-        let (mut stamps, mut left) = (Self::default(), leaves);
+        let mut stamps = Self::default();
+        let mut left = leaves;
         let mut sizes: BTreeMap<u64, TreeSize> = BTreeMap::new();
+
         while !left.is_empty()
             && let Some(page) = anchors.next_page().await?
         {
@@ -53,9 +54,11 @@ impl Stamps {
                 let Some(next) = left.first() else { break };
                 stamps.withheld += usize::from(found.is_withheld());
                 sizes.extend(size_of_note(found).map(|size| (found.leaf.0, size)));
+
                 let references = found.record.iter().flat_map(|record| &record.references);
                 let note = references.rev().find(|leaf| sizes.get(leaf).is_some_and(|size| size.0 > next.0));
                 let Some(note) = note.map(|leaf| LeafIndex(*leaf)) else { continue };
+
                 if let Some(size) = Box::pin(stamps.try_token(client, options, found, note, writer)).await? {
                     left = &left[left.partition_point(|leaf| leaf.0 < size.0)..];
                     let (done, total) = (leaves.len() - left.len(), leaves.len());
@@ -63,6 +66,7 @@ impl Stamps {
                 }
             }
         }
+
         let mut latest = anchors.verified().checkpoint().checkpoint.clone();
         latest.sort_lines();
         stamps.checkpoints.push(latest);
@@ -71,7 +75,7 @@ impl Stamps {
 
     /// The checkpoint for a leaf's receipt.
     pub(super) fn covering(&self, leaf: LeafIndex) -> Option<&Checkpoint> {
-        self.checkpoints.get(self.checkpoints.partition_point(|it| it.body.size.0 <= leaf.0))
+        self.checkpoints.get(self.checkpoints.partition_point(|checkpoint| checkpoint.body.size.0 <= leaf.0))
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
@@ -105,6 +109,7 @@ impl Stamps {
             }
             _ => {}
         }
+
         let record = client.get(RecordName::Leaf(note_leaf), options.freshness).await?;
         let Some(Anchored::Checkpoint(note)) = anchored(&record) else {
             return Ok(self.skip(found, &Fault::undecidable("a member withheld its note")));
@@ -113,12 +118,14 @@ impl Stamps {
             Ok(checked) => checked,
             Err(fault) => return Ok(self.skip(found, &fault)),
         };
+
         match client.confirm_checkpoint(&checkpoint).await {
             Err(error) if error.class() == Class::Tampered => {
                 return Ok(self.skip(found, &Fault::tampered(error)));
             }
             confirmed => confirmed?,
         }
+
         let size = checkpoint.body.size;
         writer.write(Entry::Note(size), note)?;
         let is_opaque = matches!(options.tokens, Tokens::Opaque);
@@ -144,10 +151,12 @@ fn usable<'a>(
     let checked = parsed.as_ref().map_err(Fault::clone);
     let bytes = match wanted {
         Tokens::Opaque => check_opaque(token, note).map(|()| token),
-        Tokens::Under(known) => checked.and_then(|it| it.verify(note, known).map(|_| it.bytes())),
-        Tokens::Any => checked.and_then(|it| it.check(note).map(|()| it.bytes())),
+        Tokens::Under(known) => checked.and_then(|token| token.verify(note, known).map(|_| token.bytes())),
+        Tokens::Any => checked.and_then(|token| token.check(note).map(|()| token.bytes())),
     };
-    let (bytes, valid) = (bytes?, cosigned(note, trust)?);
+    let bytes = bytes?;
+    let valid = cosigned(note, trust)?;
+
     if let Ok(parsed) = &parsed {
         parsed.check_is_after(&valid.cosigned)?;
         parsed.check_age(now(), u64::MAX)?;
@@ -158,10 +167,9 @@ fn usable<'a>(
 /// Asks from the start of a day, because an exact time would tell members which record is exported.
 async fn ask(client: &Client, options: &Options<'_>, since: UnixMillis) -> Result<Answer> {
     let question = Question {
-        kinds: vec![Kind::Anchor.number().into()],
         submitters: vec![options.stamps_by.0],
-        accepted: Some(Period { from_ms: since.0 / DAY_MS * DAY_MS, to_ms: 0 }),
-        ..Question::default()
+        accepted: from_day_of(since),
+        ..of_kinds(&[Kind::Anchor])
     };
     options.ask(client, question).await
 }

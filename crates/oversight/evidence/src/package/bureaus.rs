@@ -66,15 +66,18 @@ impl Bureaus {
         stub: &Stub,
         record: Option<&Record>,
     ) {
-        let Some(body) = record.and_then(|it| it.body.as_ref()) else { return };
+        let Some(body) = record.and_then(|record| record.body.as_ref()) else { return };
         let Some(leaves) =
             self.approve(roster, body, stub.submitter, Approval { leaf, accepted_at: stub.accepted_at })
         else {
             return;
         };
+
         let (number, name, code) = match body {
-            Body::BureauRegistered(it) => (it.number, &it.name, Some(it.code.clone())),
-            Body::BureauUpdated(it) => (it.number, &it.name, None),
+            Body::BureauRegistered(registered) => {
+                (registered.number, &registered.name, Some(registered.code.clone()))
+            }
+            Body::BureauUpdated(updated) => (updated.number, &updated.name, None),
             Body::VocabularyAdopted(list) => {
                 let Some(bureau) = parties::bureau_of(&list.name) else { return };
                 self.approvals.extend(&leaves);
@@ -102,11 +105,13 @@ impl Bureaus {
         body.encode(&mut bytes);
         let approvals = self.open.entry(Suite::Blake3.hash(&[&bytes])).or_default();
         approvals.insert(by, last);
+
         let counts = |(bureau, approval): &(&BureauNumber, &Approval)| {
             members.by_number(**bureau).is_some()
                 && last.accepted_at.0.saturating_sub(approval.accepted_at.0) < APPROVAL_LIFETIME_MS
         };
-        let mut leaves: Vec<LeafIndex> = approvals.iter().filter(counts).map(|(_, it)| it.leaf).collect();
+        let mut leaves: Vec<LeafIndex> =
+            approvals.iter().filter(counts).map(|(_, approval)| approval.leaf).collect();
         leaves.sort_unstable();
         (leaves.len() >= members.majority()).then(|| {
             approvals.clear();
@@ -117,18 +122,22 @@ impl Bureaus {
     /// The last name that was agreed for a bureau.
     #[must_use]
     pub fn name(&self, bureau: BureauNumber) -> Option<&str> {
-        self.agreements.iter().rfind(|it| it.bureau == bureau).map(|it| &*it.name)
+        self.agreements.iter().rfind(|agreement| agreement.bureau == bureau).map(|agreement| &*agreement.name)
     }
 
     /// Each bureau's codes: that of its member, and its official one.
     #[must_use]
     pub fn codes(&self, roster: &Roster) -> BTreeMap<String, BureauNumber> {
         let members = roster.lists().iter().flat_map(|list| &list.members);
-        let members = members.map(|it| (format!("{FOUNDERS_SCHEME}:{}", it.code), it.number));
+        let members = members.map(|member| (format!("{FOUNDERS_SCHEME}:{}", member.code), member.number));
         // The official code in a join request is only that node's word.
-        let founders =
-            roster.founding().founders.iter().filter_map(|it| Some((it.official_code.clone()?, it.number)));
-        let registered = self.agreements.iter().filter_map(|it| Some((it.code.clone()?, it.bureau)));
+        let founders = roster
+            .founding()
+            .founders
+            .iter()
+            .filter_map(|founder| Some((founder.official_code.clone()?, founder.number)));
+        let registered =
+            self.agreements.iter().filter_map(|agreement| Some((agreement.code.clone()?, agreement.bureau)));
         registered.chain(founders).chain(members).collect()
     }
 }

@@ -32,12 +32,14 @@ impl Container for Directory {
     fn open(&self, (folder, name): &Location) -> Result<(u64, Box<dyn Read + '_>), Fault> {
         let folder = self.folder(folder)?;
         let not_regular = || Fault::malformed("it is a link, a pipe or a device, not a regular file");
+
         // Opening a device can have effects, so look first. The flags cover a file that is replaced
         // meanwhile.
         let found = statat(&folder, name, AtFlags::SYMLINK_NOFOLLOW).map_err(unreadable)?;
         if FileType::from_raw_mode(found.st_mode) != FileType::RegularFile {
             return Err(not_regular());
         }
+
         let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
         let file = File::from(openat(&folder, name, flags, Mode::empty()).map_err(unreadable)?);
         let metadata = file.metadata()?;
@@ -55,7 +57,7 @@ impl Directory {
         for found in Dir::new(opened).map_err(unreadable)? {
             let found = found.map_err(unreadable)?;
             let path = format!("{prefix}{}", path_of(found.file_name().to_bytes()));
-            if FOLDERS.iter().any(|it| path.eq_ignore_ascii_case(it)) {
+            if FOLDERS.iter().any(|known| path.eq_ignore_ascii_case(known)) {
                 self.list(found.file_name(), &format!("{path}/"), visit)?;
             } else {
                 visit(&path, (folder.to_owned(), found.file_name().to_owned()))?;

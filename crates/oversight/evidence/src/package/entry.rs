@@ -34,7 +34,7 @@ impl Entry {
 
     /// The entry whose path is `path` in any ASCII case, which some file systems change.
     pub(crate) fn in_any_case(path: &str) -> Option<Self> {
-        let number = path.split(['/', '.']).nth(1).and_then(|it| it.parse().ok()).unwrap_or(0);
+        let number = path.split(['/', '.']).nth(1).and_then(|digits| digits.parse().ok()).unwrap_or(0);
         let (leaf, size) = (LeafIndex(number), TreeSize(number));
         let numbered = [Self::Receipt(leaf), Self::Note(size), Self::Token(size), Self::Opaque(size)];
         let fixed = [Self::Manifest, Self::Readme, Self::Answer, Self::Roster, Self::WholeRoster];

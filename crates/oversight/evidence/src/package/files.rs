@@ -80,16 +80,19 @@ impl Files {
         let copied = read(&*source, Entry::Manifest).map_err(|fault| fault.in_file(Entry::Manifest))?;
         let text = restored(&copied)?;
         let manifest = Manifest::parse(&text).map_err(|fault| fault.in_file(Entry::Manifest))?;
+
         let is_added = |entry: &Entry| entry.is_listed() && !manifest.has(*entry);
         if let Some(added) = source.entries().into_iter().find(is_added) {
             return Err(Fault::tampered("MANIFEST does not list it, so it was added").in_file(added));
         }
+
         let present = source.entries();
         let is_renamed = |entry: &Entry| present.binary_search(entry).is_err() && unlisted.may_have(*entry);
         if let Some(renamed) = manifest.entries().find(is_renamed) {
             let why = "a transfer seems to have moved or renamed it: ask for the package as it was exported";
             return Err(Fault::malformed(why).in_file(renamed));
         }
+
         let digest = format!("{} {}", manifest.tag(), hex(&manifest.algorithm.hash(&text)));
         Ok(Self { source, manifest, digest, unlisted, has_other_line_ends: Cell::new(text != copied) })
     }
@@ -123,8 +126,11 @@ impl Files {
         let open = || self.source.open(entry);
         let is_listed = |text: &mut dyn Read| {
             let digest = self.manifest.algorithm.hash_all(text);
-            digest.map(|it| self.manifest.lists(entry, &it)).map_err(|error| self.source.unreadable(error))
+            digest
+                .map(|digest| self.manifest.lists(entry, &digest))
+                .map_err(|error| self.source.unreadable(error))
         };
+
         let checked = || {
             if !is_listed(&mut open()?)? {
                 is_listed(&mut with_line_feeds(open()?)?)?.then_some(()).ok_or_else(changed)?;
@@ -141,6 +147,7 @@ fn source(path: &Path) -> Result<(Box<dyn Source>, Unlisted), Fault> {
         let Listing { files, unlisted } = Listing::new(|visit| container.each(visit))?;
         Ok((Box::new((container, files)), unlisted))
     }
+
     let flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
     let file = File::from(rustix::fs::open(path, flags, Mode::empty()).map_err(io::Error::from)?);
     match file.metadata()?.file_type() {

@@ -35,40 +35,48 @@ impl FollowUp {
     /// `earlier` are the package's records before this one.
     pub(super) fn add(&mut self, proven: &Proven, earlier: &BTreeMap<LeafIndex, Row>) {
         let (leaf, Some(record)) = (proven.index, &proven.record) else { return };
+
         let (stated, named) = match (
             &record.body,
             ReplyNote::of(leaf, &proven.stub, record),
             CaseGround::of(&proven.stub, record),
         ) {
             (_, Some((note, target)), _) if note.is_for_all => {
-                let submitter = earlier.get(&target).map(|it| it.submitter);
-                submitter.into_iter().for_each(|it| self.for_all.entry(it).or_default().push((leaf, target)));
+                if let Some(row) = earlier.get(&target) {
+                    self.for_all.entry(row.submitter).or_default().push((leaf, target));
+                }
                 (Stated::Reply(note, target), Vec::new())
             }
             (_, Some((note, target)), _) => {
                 (Stated::Reply(note, target), [&record.references[..], &[target.0]].concat())
             }
-            (Some(Body::CaseOpened(it)), _, Some(ground)) => {
-                (Stated::Case(ground, it.leaves.clone()), it.leaves.clone())
+            (Some(Body::CaseOpened(opened)), _, Some(ground)) => {
+                (Stated::Case(ground, opened.leaves.clone()), opened.leaves.clone())
             }
-            (Some(Body::CaseClosed(it)), ..) => {
-                let case = LeafIndex(it.case.unwrap_or_default().index);
-                (Stated::Closing(case, it.result(), it.finding.clone()), vec![case.0])
+            (Some(Body::CaseClosed(closed)), ..) => {
+                let case = LeafIndex(closed.case.unwrap_or_default().index);
+                (Stated::Closing(case, closed.result(), closed.finding.clone()), vec![case.0])
             }
             _ => return,
         };
+
         for named in named.into_iter().map(LeafIndex) {
             // What answers or closes a case also belongs beside that case's records.
             let through = match (self.stated.get(&named), &stated) {
                 (Some(Stated::Case(_, leaves)), Stated::Reply(..) | Stated::Closing(..)) => &leaves[..],
                 _ => &[],
             };
-            for about in
-                through.iter().copied().map(LeafIndex).chain([named]).filter(|it| earlier.contains_key(it))
+            for about in through
+                .iter()
+                .copied()
+                .map(LeafIndex)
+                .chain([named])
+                .filter(|about| earlier.contains_key(about))
             {
                 self.about.entry(about).or_default().insert(leaf);
             }
         }
+
         if matches!(
             stated,
             Stated::Reply(ReplyNote { answer: Answer::Accept, .. }, _)
@@ -85,12 +93,12 @@ impl FollowUp {
         leaf: LeafIndex,
         submitter: Option<BureauNumber>,
     ) -> Vec<(LeafIndex, &Stated)> {
-        let for_all = submitter.and_then(|it| self.for_all.get(&it)).into_iter().flatten();
+        let for_all = submitter.and_then(|bureau| self.for_all.get(&bureau)).into_iter().flatten();
         let mut leaves: Vec<_> =
             for_all.filter(|(_, target)| leaf <= *target).map(|(reply, _)| *reply).collect();
         leaves.extend(self.about.get(&leaf).into_iter().flatten());
         leaves.sort_unstable();
-        leaves.into_iter().map(|it| (it, &self.stated[&it])).collect()
+        leaves.into_iter().map(|reply| (reply, &self.stated[&reply])).collect()
     }
 
     /// Whether a reply, case or closing covers a correction of its record.

@@ -30,7 +30,7 @@ pub struct Unlisted {
 impl Unlisted {
     /// Whether one of them may be this receipt or stamp, in another folder or with another ending.
     pub(super) fn may_have(&self, entry: Entry) -> bool {
-        number(&entry.to_string()).is_some_and(|it| self.numbers.contains(&it))
+        number(&entry.to_string()).is_some_and(|number| self.numbers.contains(&number))
     }
 }
 
@@ -48,23 +48,26 @@ pub(super) struct Listing<L> {
 impl<L> Listing<L> {
     /// `each` visits every name. It runs twice, so that the names need not be in memory.
     pub(super) fn new(each: impl Fn(Visit<'_, L>) -> Result<(), Fault>) -> Result<Self, Fault> {
-        let (mut root, mut count) = (None, 0);
+        let mut root = None;
+        let mut count = 0;
         each(&mut |path, _| {
             count += 1;
             if count > NAMES_MAX {
                 return Err(Fault::malformed(format_args!("it has over {NAMES_MAX} files")));
             }
-            if root_of(path).is_some_and(|it| root.replace(it.to_owned()).is_some()) {
+            if root_of(path).is_some_and(|folder| root.replace(folder.to_owned()).is_some()) {
                 return Err(Fault::malformed("it has more than one MANIFEST: verify one package at a time"));
             }
             Ok(())
         })?;
+
         let root = root.ok_or_else(|| {
             Fault::malformed(
                 "it has no MANIFEST: name what `muniment evidence export` wrote. If the package is inside it, \
                  unpack it and name that",
             )
         })?;
+
         let mut listing = Self { files: BTreeMap::new(), unlisted: Unlisted::default() };
         each(&mut |path, location| listing.add(path, path.strip_prefix(&root), location))?;
         Ok(listing)
@@ -81,12 +84,14 @@ impl<L> Listing<L> {
                 None => Ok(()),
             };
         }
+
         let is_signature =
-            own.is_some_and(|it| it.to_ascii_uppercase().starts_with("MANIFEST.") && !it.contains('/'));
+            own.is_some_and(|name| name.to_ascii_uppercase().starts_with("MANIFEST.") && !name.contains('/'));
         let names = if is_signature { &mut self.unlisted.signatures } else { &mut self.unlisted.others };
         if is_signature && names.len() == SHOWN_MAX {
             return Err(Fault::malformed(format_args!("there are over {SHOWN_MAX} MANIFEST.* files")));
         }
+
         names.push(printable(own.unwrap_or(path)));
         names.sort_unstable();
         names.truncate(SHOWN_MAX);
@@ -116,9 +121,9 @@ pub(super) fn is_ignored(path: &str) -> bool {
     let is_system = |part: &str| {
         // A Mac ends this name with a carriage return, which other systems drop or replace.
         let is_icon = part.strip_prefix("Icon").is_some_and(|rest| {
-            rest.chars().count() <= 1 && !rest.starts_with(|it: char| it.is_ascii_alphanumeric())
+            rest.chars().count() <= 1 && !rest.starts_with(|next: char| next.is_ascii_alphanumeric())
         });
-        let is_known = SYSTEM_NAMES.iter().any(|it| part.eq_ignore_ascii_case(it));
+        let is_known = SYSTEM_NAMES.iter().any(|known| part.eq_ignore_ascii_case(known));
         is_icon || is_known || part.starts_with('.') || part.ends_with("Zone.Identifier")
     };
     path.is_empty() || path.ends_with('/') || path.split('/').any(is_system)

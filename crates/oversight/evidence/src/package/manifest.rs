@@ -32,12 +32,14 @@ impl Manifest {
         let mut manifest = Self::new(if bytes.starts_with(b"SM3 ") { Suite::Sm3 } else { Suite::Sha256 });
         let (text, tag) = (String::from_utf8_lossy(bytes), manifest.tag());
         let is_digest = |text: &str| text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+
         for (number, line) in (1..).zip(text.lines()) {
             let refuse = |why: String| Fault::malformed(format_args!("line {number}: {why}"));
             let parts = line.strip_prefix(tag).and_then(|rest| rest.strip_prefix(" (")?.split_once(") = "));
             let (path, digest) = parts
                 .filter(|(_, digest)| is_digest(digest))
                 .ok_or_else(|| refuse(format!("expected `{tag} (FILE) = DIGEST`")))?;
+
             let entry = Entry::parse(path)
                 .filter(|entry| entry.is_listed())
                 .ok_or_else(|| refuse(format!("\"{path:.80}\" is not a file that a package lists")))?;
@@ -45,6 +47,7 @@ impl Manifest {
                 return Err(refuse(format!("{entry} is listed twice")));
             }
         }
+
         if manifest.entries().filter(|entry| matches!(entry, Entry::Receipt(_))).count() > RECEIPTS_MAX {
             return Err(Fault::malformed(format_args!("it lists over {RECEIPTS_MAX} receipts")));
         }

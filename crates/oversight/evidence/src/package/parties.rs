@@ -7,7 +7,7 @@ use muniment_core::v1::{Record, Side};
 
 /// The values by which a question with this field finds the record.
 pub(crate) fn values(record: Option<&Record>, field: Field) -> Vec<String> {
-    let terms = record.and_then(|it| Some(terms_of(it, record::kind(it)?))).unwrap_or_default();
+    let terms = record.and_then(|record| Some(terms_of(record, record::kind(record)?))).unwrap_or_default();
     let of_field = terms.iter().filter(|term| term.field == field);
     of_field.map(|term| String::from_utf8_lossy(term.value()).into_owned()).collect()
 }

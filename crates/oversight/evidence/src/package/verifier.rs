@@ -35,9 +35,6 @@ type Notes = BTreeMap<TreeSize, (Hash, CosignedAt)>;
 impl Package {
     /// Verifies the package in a directory or a zip file, offline. Without `authorities`, no token is
     /// verified.
-    ///
-    /// # Errors
-    /// The first check that fails.
     pub fn verify(
         path: &Path,
         basis: Basis<'_>,
@@ -47,6 +44,7 @@ impl Package {
         let files = Files::open(path)?;
         let (roster, source) = roster::read(&files)?;
         let (trust, known_epoch) = roster::trust(&roster, basis).map_err(|fault| fault.in_file(source))?;
+
         let mut package = Self {
             files,
             receipts: ReceiptVerifier::new(trust, HeldSignatures::default()),
@@ -62,6 +60,7 @@ impl Package {
             known_epoch,
             rests_on_old_keys: false,
         };
+
         let mut matches = Matches::new();
         if package.files.manifest.has(Entry::Answer) {
             package.answer = Some(package.check_answer(&mut matches)?);
@@ -69,6 +68,7 @@ impl Package {
         let notes = package.check_receipts(matches, progress)?;
         package.find_names()?;
         package.check_other_files(&notes, authorities, progress)?;
+
         if package.answer.is_none() && package.records.is_empty() {
             return Err(Fault::malformed("the package has neither an answer nor a receipt"));
         }
@@ -80,8 +80,11 @@ impl Package {
         let entry = Entry::Receipt(leaf);
         let bytes = self.files.read(entry)?;
         let verification = self.receipts.verify(&bytes);
+
         let Some(proven) = verification.proven else {
-            let reason = verification.failure.map(|it| format!("step {}: {}", it.step.name(), it.reason));
+            let reason = verification
+                .failure
+                .map(|failure| format!("step {}: {}", failure.step.name(), failure.reason));
             return Err(Fault::new(verification.outcome, reason.unwrap_or_default()).in_file(entry));
         };
         if proven.index != leaf {
@@ -89,6 +92,7 @@ impl Package {
                 Fault::tampered(format_args!("it is the receipt of leaf {}", proven.index)).in_file(entry)
             );
         }
+
         // The note follows the first empty line.
         let start = bytes.windows(2).position(|pair| pair == b"\n\n").map_or(0, |at| at + 2);
         Ok((proven, note_digest(&bytes[start..])))
@@ -114,7 +118,9 @@ impl Package {
     fn check_receipts(&mut self, mut matches: Matches, progress: &dyn Fn(Progress)) -> Result<Notes, Fault> {
         let leaf = |entry| if let Entry::Receipt(leaf) = entry { Some(leaf) } else { None };
         let leaves: Vec<LeafIndex> = self.files.manifest.entries().filter_map(leaf).collect();
-        let (mut notes, mut first_reports) = (BTreeMap::new(), BTreeMap::new());
+        let mut notes = BTreeMap::new();
+        let mut first_reports = BTreeMap::new();
+
         for (done, leaf) in leaves.iter().enumerate() {
             progress(Progress { phase: "verifying receipts", done, total: leaves.len() });
             let (proven, note) = self.receipt(*leaf)?;
@@ -132,10 +138,14 @@ impl Package {
                 _ => self.check_signers(&proven.members, proven.rests_on_old_keys),
             };
             checked.map_err(|fault| fault.in_file(Entry::Receipt(*leaf)))?;
+
             let content = proven.record.as_ref().and_then(repetition_key);
-            let repeats = content.map(|it| *first_reports.entry(it).or_insert(*leaf)).filter(|it| it != leaf);
+            let repeats = content
+                .map(|digest| *first_reports.entry(digest).or_insert(*leaf))
+                .filter(|first| first != leaf);
             self.add_record(&proven, matched.is_some(), repeats);
         }
+
         match matches.first_key_value() {
             Some((leaf, _)) => Err(Fault::tampered("it is missing, but the answer has this record")
                 .in_file(Entry::Receipt(*leaf))),
@@ -146,11 +156,12 @@ impl Package {
     /// Reads the proposals again, now that the parties are known whose titles matter.
     fn find_names(&mut self) -> Result<(), Fault> {
         for (leaf, _) in
-            self.records.iter().filter(|(_, row)| NAMING.iter().any(|it| it.number() == row.kind))
+            self.records.iter().filter(|(_, row)| NAMING.iter().any(|kind| kind.number() == row.kind))
         {
             let (proven, _) = self.receipt(*leaf)?;
             self.bureaus.add((&self.roster, &self.parties), *leaf, &proven.stub, proven.record.as_ref());
         }
+
         if self.answer.is_some() || self.bureaus.approvals.len() < self.records.len() {
             for leaf in &self.bureaus.approvals {
                 self.records.entry(*leaf).and_modify(|row| row.is_name = !row.is_match);
@@ -171,8 +182,9 @@ impl Package {
     fn add_record(&mut self, proven: &Proven, is_match: bool, repeats: Option<LeafIndex>) {
         let submitter = proven.stub.submitter;
         let mut corrects = repeats;
-        if let Some(Body::Corrected(corrected)) = proven.record.as_ref().and_then(|it| it.body.as_ref())
-            && let Some(leaf) = corrected.target.map(|it| LeafIndex(it.index))
+        if let Some(Body::Corrected(corrected)) =
+            proven.record.as_ref().and_then(|record| record.body.as_ref())
+            && let Some(leaf) = corrected.target.map(|target| LeafIndex(target.index))
             && let Some(target) = self.records.get_mut(&leaf).filter(|target| target.submitter == submitter)
         {
             target.corrected_by.push(proven.index);
@@ -183,10 +195,12 @@ impl Package {
             }
             corrects = original.or(Some(leaf));
         }
+
         self.follow_up.add(proven, &self.records);
         let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
         self.parties.extend(parties(proven.record.as_ref()));
         self.catalogue.add(proven.index, submitter, proven.record.as_ref());
+
         let row = Row {
             is_match,
             is_name: false,
@@ -210,13 +224,15 @@ impl Package {
     ) -> Result<(), Fault> {
         let manifest = &self.files.manifest;
         let total = manifest.entries().filter(|entry| matches!(entry, Entry::Note(_))).count();
+
         for entry in manifest.entries() {
             match entry {
                 Entry::Readme => drop(self.files.read(entry)?),
                 Entry::Note(size) => {
                     progress(Progress { phase: "verifying time stamps", done: self.stamps.len(), total });
                     let note = self.files.read(entry)?;
-                    let Some((_, cosigned)) = notes.get(&size).filter(|it| it.0 == note_digest(&note)) else {
+                    let Some((_, cosigned)) = notes.get(&size).filter(|known| known.0 == note_digest(&note))
+                    else {
                         return Err(Fault::tampered("no receipt of this size ends with it").in_file(entry));
                     };
                     self.stamps.insert(size, check_token(&self.files, size, (&note, cosigned), authorities)?);
@@ -240,8 +256,11 @@ fn read_answer(file: impl Read, trust: &TrustFile, matches: &mut Matches) -> Res
         }
         Ok(())
     })?;
+
     let answer = read.and_then(|()| verifier.finish());
-    answer.map_err(|it| Fault::new(it.outcome, format_args!("step {}: {}", it.step, it.reason)))
+    answer.map_err(|failure| {
+        Fault::new(failure.outcome, format_args!("step {}: {}", failure.step, failure.reason))
+    })
 }
 
 fn check_token(
@@ -251,15 +270,17 @@ fn check_token(
     authorities: Option<&Authorities>,
 ) -> Result<Stamping, Fault> {
     let mut listed =
-        [Entry::Token(size), Entry::Opaque(size)].into_iter().filter(|it| files.manifest.has(*it));
+        [Entry::Token(size), Entry::Opaque(size)].into_iter().filter(|entry| files.manifest.has(*entry));
     let (Some(entry), None) = (listed.next(), listed.next()) else {
         return Err(Fault::tampered("it must have exactly one token").in_file(Entry::Note(size)));
     };
+
     let bytes = files.read(entry)?;
     let stamping = |token: &Token<'_>| match authorities {
         Some(known) => token.verify(note, known).map(Stamping::Verified),
         None => token.check(note).map(|()| Stamping::NotVerified),
     };
+
     let checked = match (entry, Token::parse(&bytes)) {
         // An earlier release may have recorded it as opaque only because it lacked the algorithm.
         (Entry::Opaque(_), token) => check_opaque(&bytes, note).and_then(|()| {
@@ -270,10 +291,11 @@ fn check_token(
                 _ => Ok(Stamping::Opaque),
             }
         }),
-        (_, token) => {
-            token.and_then(|it| stamping(&it).and_then(|found| it.check_is_after(cosigned).map(|()| found)))
-        }
+        (_, token) => token.and_then(|token| {
+            stamping(&token).and_then(|found| token.check_is_after(cosigned).map(|()| found))
+        }),
     };
+
     match checked.map_err(|fault| fault.in_file(entry)) {
         Err(fault) if fault.outcome == Outcome::Undecidable => Ok(Stamping::Refused(fault)),
         checked => checked,

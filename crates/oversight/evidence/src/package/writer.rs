@@ -34,11 +34,13 @@ impl Writer {
         if fs::symlink_metadata(target).is_ok() {
             return Err(UsageError(format!("{name} exists: choose a new name for the package")).into());
         }
+
         let parent = target.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
         // Receipts hold records that not everybody may read.
         let private = fs::Permissions::from_mode(0o700);
         let draft = tempfile::Builder::new().prefix("unfinished-").permissions(private).tempdir_in(parent);
         let draft = draft.map_err(|error| UsageError(format!("create {name}: {}", error.kind())))?;
+
         for folder in FOLDERS {
             fs::create_dir(draft.path().join(folder)).on_file(format!("write {name}"))?;
         }
@@ -99,13 +101,14 @@ impl Writer {
             fs::rename(self.package(), &self.target)
         };
         rename().on_file(format!("write {}", self.target.display()))?;
+
         let is_renamed = !self.is_zip();
         self.draft.disable_cleanup(is_renamed);
         Ok(())
     }
 
     fn is_zip(&self) -> bool {
-        self.target.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip"))
+        self.target.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"))
     }
 
     fn package(&self) -> PathBuf {

@@ -54,11 +54,14 @@ impl Zip {
         let mut budget = file.metadata()?.len().saturating_mul(EXPANSION.1).saturating_add(EXPANSION.0);
         let mut buffer = vec![0; MAX_CENTRAL_DIRECTORY_RECORD_SIZE];
         let zip = Self(ZipArchive::from_file(file, &mut buffer).map_err(damaged)?);
-        let (mut seen, stated) = (BTreeSet::new(), zip.0.entries_hint());
+
+        let mut seen = BTreeSet::new();
+        let stated = zip.0.entries_hint();
         let too_many = || Fault::malformed(format_args!("it has over {NAMES_MAX} files"));
         if stated > NAMES_MAX as u64 {
             return Err(too_many());
         }
+
         zip.each_header(&mut |header| {
             let path = path_of(header.file_path().as_bytes());
             let refuse = |why: &str| Err(refusal(&path, why));
@@ -74,8 +77,9 @@ impl Zip {
             budget = left;
             if seen.len() > NAMES_MAX { Err(too_many()) } else { Ok(()) }
         })?;
+
         // Without Zip64, the stated number has 16 bits.
-        if (seen.len() as u64).abs_diff(stated) % (1 << 16) != 0 {
+        if !(seen.len() as u64).abs_diff(stated).is_multiple_of(1 << 16) {
             return Err(damaged("it has not the stated number of entries"));
         }
         zip.check_no_gap()?;
@@ -88,21 +92,23 @@ impl Zip {
             let local = self
                 .0
                 .get_entry(header.wayfinder())
-                .and_then(|it| it.local_header(buffer))
+                .and_then(|entry| entry.local_header(buffer))
                 .map_err(damaged)?;
             Ok([path_of(header.file_path().as_bytes())]
                 .into_iter()
                 .chain(unicode_paths(header, &local))
                 .collect())
         };
+
         // The manifest's folder by each of its names.
         let mut roots: Vec<String> = Vec::new();
         self.each_header(&mut |header| {
             if roots.is_empty() && root_of(&path_of(header.file_path().as_bytes())).is_some() {
-                roots.extend(names(header)?.iter().filter_map(|it| root_of(it)).map(str::to_owned));
+                roots.extend(names(header)?.iter().filter_map(|name| root_of(name)).map(str::to_owned));
             }
             Ok(())
         })?;
+
         let entry = |path: &str, root: &str| Entry::in_any_case(path.strip_prefix(root)?);
         self.each_header(&mut |header| {
             let names = names(header)?;
@@ -114,12 +120,14 @@ impl Zip {
 
     /// A program that reads the file from its start would find any entry that lies between the listed ones.
     fn check_no_gap(&self) -> Result<(), Fault> {
-        let (mut ranges, mut covered) = (vec![(self.0.directory_offset(), u64::MAX)], 0);
+        let mut ranges = vec![(self.0.directory_offset(), u64::MAX)];
+        let mut covered = 0;
         self.each_header(&mut |header| {
             let (_, end) = self.0.get_entry(header.wayfinder()).map_err(damaged)?.compressed_data_range();
             ranges.push((header.local_header_offset(), end));
             Ok(())
         })?;
+
         ranges.sort_unstable();
         for (start, end) in ranges {
             if start.checked_sub(covered).is_none_or(|gap| gap > GAP_BYTES_MAX) {
@@ -137,13 +145,17 @@ impl Zip {
         buffer: &mut [u8],
     ) -> Result<Option<&'static str>, Fault> {
         let name = header.file_path().as_bytes();
-        let local =
-            self.0.get_entry(header.wayfinder()).and_then(|it| it.local_header(buffer)).map_err(damaged)?;
+        let local = self
+            .0
+            .get_entry(header.wayfinder())
+            .and_then(|entry| entry.local_header(buffer))
+            .map_err(damaged)?;
         let unicode = unicode_paths(header, &local);
-        let has_other_name = unicode.len() > 1 || unicode.iter().any(|it| !is_same_file(path, it));
+        let has_other_name = unicode.len() > 1 || unicode.iter().any(|other| !is_same_file(path, other));
+
         Ok(if name.len() > NAME_BYTES_MAX {
             Some("has a name of over 1,024 bytes")
-        } else if is_outside(path) || unicode.iter().any(|it| is_outside(it)) {
+        } else if is_outside(path) || unicode.iter().any(|other| is_outside(other)) {
             Some("leaves the package: do not unpack it")
         } else if is_odd(path) {
             Some("has a control character or an empty part in its name")
@@ -193,6 +205,7 @@ impl Container for Zip {
         let refuse = |why: &dyn Display| {
             Fault::malformed(format_args!("it is {why}: unpack the zip file, and verify the directory"))
         };
+
         let data: Box<dyn Read> = match location.method {
             _ if !location.is_file => {
                 return Err(Fault::malformed("it is a folder or a label, not a regular file"));
@@ -216,14 +229,14 @@ fn unicode_paths(header: &ZipFileHeaderRecord<'_>, local: &ZipLocalFileHeader<'_
     let fields = header.extra_fields().chain(local.extra_fields());
     let fields = fields.filter(|(id, _)| *id == ExtraFieldId::INFO_ZIP_UNICODE_PATH);
     fields
-        .filter_map(|(_, it)| it.get(UNICODE_PATH_START..))
-        .filter(|it| !it.is_empty())
+        .filter_map(|(_, field)| field.get(UNICODE_PATH_START..))
+        .filter(|name| !name.is_empty())
         .map(path_of)
         .collect()
 }
 
 fn is_outside(path: &str) -> bool {
-    path.starts_with('/') || path.get(1..2) == Some(":") || path.split('/').any(|it| it == "..")
+    path.starts_with('/') || path.get(1..2) == Some(":") || path.split('/').any(|part| part == "..")
 }
 
 /// Programs cut or drop control characters. Only the name of a Mac's icon ends with one.

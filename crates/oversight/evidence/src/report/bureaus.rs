@@ -59,16 +59,22 @@ impl<'a> Directory<'a> {
     pub(super) fn concerned(&self) -> Html {
         let parties = self.package.parties.iter().filter_map(|name| self.codes.get(name).copied());
         let submitters = self.package.case_records().map(|(_, row)| row.submitter);
+
         let item = |bureau: BureauNumber| {
             let unnamed =
                 || Html::both("证据包中没有正式名称", "no official name in the package").within("small", "");
-            let name = self.package.bureaus.name(bureau).map_or_else(unnamed, |it| Html::text(it).warning());
+            let name = self
+                .package
+                .bureaus
+                .name(bureau)
+                .map_or_else(unnamed, |official| Html::text(official).warning());
             let codes = self.codes.iter().filter(|(_, of)| **of == bureau).map(|(code, _)| Html::text(code));
             let codes: Vec<Html> = codes.collect();
             let codes = if codes.is_empty() { self.code(bureau) } else { Html::joined(codes, ", ") };
             name.then(&codes.within("small", "code"))
         };
-        let all: BTreeSet<BureauNumber> = submitters.chain(parties).filter(|it| it.0 != 0).collect();
+
+        let all: BTreeSet<BureauNumber> = submitters.chain(parties).filter(|bureau| bureau.0 != 0).collect();
         Html::lines(all.into_iter().map(item)).within("div", "bureaus")
     }
 
@@ -79,8 +85,11 @@ impl<'a> Directory<'a> {
             let records = Html::both("记录", "records").then(&Html::text(leaves)).within("small", "");
             Html::text(name).then(&code.within("small", "code")).then(&records)
         };
+
         let Bureaus { agreements, titles, .. } = &self.package.bureaus;
-        let names = agreements.iter().map(|it| line(&it.name, self.code(it.bureau), &it.leaves));
+        let names = agreements
+            .iter()
+            .map(|agreement| line(&agreement.name, self.code(agreement.bureau), &agreement.leaves));
         let parties = titles.iter().map(|(party, title)| line(&title.text, Html::text(party), &title.leaves));
         let data_sets = self.package.catalogue.titles.iter().map(|(code, title)| {
             let entry = line(&title.text, Html::text(code), &title.leaves);

@@ -38,7 +38,8 @@ fn add_below(table: &mut Table, message: &DynamicMessage, path: (&str, &str)) {
         let (chinese, english) = names::of("field", field.name());
         let (chinese, english) = (format!("{}{chinese}", path.0), format!("{}{english}", path.1));
         let is_body = field.containing_oneof().is_some_and(|oneof| oneof.name() == "body");
-        let (mut lines, values) = (Vec::new(), value.as_list().unwrap_or(std::slice::from_ref(value)));
+        let mut lines = Vec::new();
+        let values = value.as_list().unwrap_or(std::slice::from_ref(value));
         for value in values {
             match value {
                 Value::Message(body) if is_body => add_below(table, body, path),
@@ -65,7 +66,7 @@ fn shown(field: &FieldDescriptor, value: &Value) -> Html {
             format_args!("{} bytes, in full in the receipt", bytes.len()),
         )),
         Value::Message(leaf) => {
-            record(leaf.get_field_by_name("index").and_then(|it| it.as_u64()).unwrap_or(0))
+            record(leaf.get_field_by_name("index").and_then(|index| index.as_u64()).unwrap_or(0))
         }
         Value::EnumNumber(number) => {
             let kind = field.kind();

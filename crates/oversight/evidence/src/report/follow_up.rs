@@ -24,10 +24,10 @@ type About<'a> = Vec<(LeafIndex, &'a Stated)>;
 
 /// A record's replies, and its cases with their closings.
 fn about<'a>(package: &'a Package, proven: &Proven) -> (About<'a>, About<'a>) {
-    let is_report = REPORTS.iter().any(|it| it.number() == proven.stub.kind);
+    let is_report = REPORTS.iter().any(|kind| kind.number() == proven.stub.kind);
     let may_be_meant = is_report || proven.stub.verdict != Verdict::NONE;
     let all = package.follow_up.about(proven.index, may_be_meant.then_some(proven.stub.submitter));
-    all.into_iter().partition(|(_, it)| matches!(it, Stated::Reply(..)))
+    all.into_iter().partition(|(_, stated)| matches!(stated, Stated::Reply(..)))
 }
 
 /// Each bureau's latest ones, so that none can displace another's.
@@ -52,10 +52,12 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
         let more = (earlier > 0).then(|| {
             Html::both(format_args!("另有 {earlier} 条更早的记录"), format_args!("{earlier} earlier ones"))
         });
+
         let line = |(leaf, stated): &(LeafIndex, &Stated)| {
             let (what, text) = in_words(stated, directory);
             let mut excerpt: String = text.chars().take(EXCERPT_CHARS).collect();
             excerpt.extend((excerpt.len() < text.len()).then_some('…'));
+
             let who = fields::record(leaf.0).then(&directory.states(package.records[leaf].submitter));
             let case = match stated {
                 Stated::Reply(_, case) if package.follow_up.is_case(*case) => Some(Html::both(
@@ -64,17 +66,25 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
                 )),
                 _ => None,
             };
+
             let corrections = &package.records[&proven.index].corrected_by;
-            let uncovered = corrections.iter().find(|it| !package.follow_up.covers(*leaf, **it)).map(|it| {
-                Html::both(format_args!("不涉及更正 {it}"), format_args!("It does not cover correction {it}"))
+            let uncovered = corrections
+                .iter()
+                .find(|correction| !package.follow_up.covers(*leaf, **correction))
+                .map(|correction| {
+                    Html::both(
+                        format_args!("不涉及更正 {correction}"),
+                        format_args!("It does not cover correction {correction}"),
+                    )
                     .warning()
-            });
+                });
             Html::joined([who, what.warning()].into_iter().chain(case).chain(uncovered), " ")
                 .then(&Html::text(excerpt).within("q", ""))
                 .within("div", "stated")
         };
         Html::joined(more.into_iter().chain(shown.iter().map(line)), "")
     };
+
     if !replies.is_empty() {
         table.row("答复", "Replies", lines(&replies));
     } else if proven.stub.verdict != Verdict::NONE
@@ -92,10 +102,12 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
 /// fallback of a flagged record.
 pub(super) fn remarks(package: &Package, proven: &Proven) -> impl Iterator<Item = Html> {
     let (mut replies, cases) = about(package, proven);
-    let is_named = |(_, it): &(LeafIndex, &Stated)| matches!(it, Stated::Reply(note, _) if !note.is_for_all);
+    let is_named =
+        |(_, stated): &(LeafIndex, &Stated)| matches!(stated, Stated::Reply(note, _) if !note.is_for_all);
     if proven.stub.verdict == Verdict::NONE || replies.iter().any(is_named) {
         replies.retain(is_named);
     }
+
     let see = |all: &About<'_>, chinese, english| {
         let leaves =
             Vec::from_iter(latest(package, all, 1).iter().map(|(leaf, _)| leaf.to_string())).join(", ");

@@ -42,7 +42,8 @@ pub(super) fn facts(
     directory: &Directory<'_>,
     verifier: Verifier<'_>,
 ) -> io::Result<Table> {
-    let (mut table, founding) = (Table::default(), package.roster.founding());
+    let mut table = Table::default();
+    let founding = package.roster.founding();
     match &package.answer {
         Some(answer) => {
             conditions(&mut table, answer.question(), directory)?;
@@ -56,8 +57,10 @@ pub(super) fn facts(
             table.row("完整性", "Completeness", text.warning().within("div", "stacked"));
         }
     }
+
     table.row("记录", "Records", record_counts(package));
     table.row("时间戳", "Time stamps", stamp_counts(package));
+
     let limit = Html::both(
         "每条记录只是其提交单位的陈述；标记是账本按规则自动作出的提示，不是认定。监督单位可能已有本证据包未收录的结论，请向当事单位、审计或监督单位查询。",
         "Each record is only its submitter's statement. A flag is an automatic check, not a finding. A supervisor \
@@ -65,6 +68,7 @@ pub(super) fn facts(
     );
     table.row("证明范围", "Limits", limit.within("div", "stacked"));
     remarks(&mut table, package);
+
     let compare =
         Html::both("请与成员单位提供的标识核对", "Compare it with the ID that a member bureau gives");
     let id = [Html::text(&founding.origin), Html::code(founding.ledger_id()), compare.within("small", "")];
@@ -83,6 +87,7 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
         )
     };
     table.row("查询条件", "Question", rule.within("div", "stacked"));
+
     let Question { providers, consumers, data_sets, kinds, submitters, flags_any, .. } = question;
     let mut row = |(chinese, english), mut values: Vec<Html>| {
         // A question may name one bureau by each of its codes.
@@ -91,16 +96,21 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
             table.row(chinese, english, Html::joined(values, "; "));
         }
     };
+
     let parties = |names: &[String]| names.iter().map(|name| directory.party(name)).collect();
     row(("提供方", "Providers"), parties(providers));
     row(("使用方", "Consumers"), parties(consumers));
     row(("数据集", "Data sets"), data_sets.iter().map(|code| directory.data_set(code)).collect());
     row(("记录类型", "Kinds"), kinds.iter().copied().map(names::kind).collect());
-    row(("提交单位", "Submitters"), submitters.iter().map(|it| directory.full(BureauNumber(*it))).collect());
+    row(
+        ("提交单位", "Submitters"),
+        submitters.iter().map(|bureau| directory.full(BureauNumber(*bureau))).collect(),
+    );
     match *flags_any {
         u64::MAX => row(("标记", "Flags"), vec![Html::both("任一标记", "Any flag")]),
         bits => row(("标记", "Flags"), record::raised(Verdict(bits)).collect()),
     }
+
     let (providers, consumers, data_sets, kinds, submitters) = Default::default();
     let rest =
         Question { providers, consumers, data_sets, kinds, submitters, flags_any: 0, ..question.clone() };
@@ -148,6 +158,7 @@ fn stamp_counts(package: &Package) -> Html {
     let existed = times
         .max()
         .map(|time| Html::both("这些记录存在的时间不晚于", "These existed by").then(&Html::short_time(time)));
+
     let mut lines = vec![count(verified, "记录的时间戳已核验", "under a verified time stamp")];
     lines.extend(existed);
     lines.extend(
@@ -168,6 +179,7 @@ fn remarks(table: &mut Table, package: &Package) {
             .then(|| Html::both(format_args!("等 {all} 个"), format_args!("and others, {all} in all")));
         unverified.clone().then(&Html::joined(names.iter().map(Html::text).chain(more), "; "))
     };
+
     if !unlisted.signatures.is_empty() {
         table.row("另附的签名", "Detached signatures", list(&unlisted.signatures, 0));
     }
@@ -178,6 +190,7 @@ fn remarks(table: &mut Table, package: &Package) {
             list(&unlisted.others, unlisted.other_count),
         );
     }
+
     if package.has_other_line_ends() {
         let text = Html::both(
             "复制时改变了文本的换行符。核验前已还原，内容未变。",
@@ -185,6 +198,7 @@ fn remarks(table: &mut Table, package: &Package) {
         );
         table.row("传输", "Transfer", text.within("div", "stacked"));
     }
+
     if package.rests_on_old_keys {
         let text = Html::both(
             "部分证明依赖往期成员的密钥。事后取得这些密钥的人可以伪造证明，除非已核验的时间戳早于泄露。",
@@ -218,6 +232,7 @@ pub(super) fn table_row(
         (provider, consumer) if consumer == Html::default() => provider,
         (provider, consumer) => Html::lines([provider, Html::joined([Html::default(), consumer], "→ ")]),
     };
+
     let corrected = row.corrected_by.last().map(|last| {
         let others = if row.corrected_by.len() > 1 { "…, " } else { "" };
         Html::both(format_args!("见更正 {others}{last}"), format_args!("corrected by {others}{last}"))
@@ -232,6 +247,7 @@ pub(super) fn table_row(
         .chain(record::outcome(found))
         .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
         .chain(is_added.then(|| Html::both("附加", "added")));
+
     let cells = [
         Html::text(proven.index),
         names::kind(proven.stub.kind.into()).within("div", "stacked"),

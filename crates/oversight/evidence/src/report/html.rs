@@ -2,9 +2,9 @@
 
 use std::fmt::{self, Display};
 
-use chrono::{DateTime, Local};
 use muniment_core::UnixMillis;
 use muniment_io::utc;
+use muniment_reader::words;
 
 use crate::printable;
 
@@ -43,8 +43,7 @@ impl Html {
     }
 
     fn formatted(time: UnixMillis, format: &str) -> Self {
-        let known = i64::try_from(time.0).ok().and_then(DateTime::from_timestamp_millis);
-        let local = known.map(|it| it.with_timezone(&Local).format(format).to_string());
+        let local = words::local(time).map(|instant| instant.format(format).to_string());
         Self::text(local.unwrap_or_else(|| utc(time)))
     }
 

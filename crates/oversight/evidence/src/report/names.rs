@@ -30,7 +30,7 @@ pub(super) fn kind(number: u32) -> Html {
 
 pub(super) fn flag(flag: Flag) -> Html {
     let (chinese, english) =
-        look_up("flag", flag.code()).and_then(|it| it.split_once('|')).unwrap_or_default();
+        look_up("flag", flag.code()).and_then(|texts| texts.split_once('|')).unwrap_or_default();
     Html::text(flag.code()).warning().then(&Html::both(chinese, english))
 }
 
@@ -65,11 +65,15 @@ mod tests {
             match field.kind() {
                 Type::Message(inner) if inner.name() != "Leaf" => missing(&inner, found),
                 Type::Enum(values) => needed.extend(
-                    values.values().map(|it| ("value", short_value(values.name(), it.name()).to_owned())),
+                    values
+                        .values()
+                        .map(|value| ("value", short_value(values.name(), value.name()).to_owned())),
                 ),
                 _ => {}
             }
-            found.extend(needed.into_iter().filter(|(of, name)| look_up(of, name).is_none()).map(|it| it.1));
+            found.extend(
+                needed.into_iter().filter(|(of, name)| look_up(of, name).is_none()).map(|missing| missing.1),
+            );
         }
     }
 
@@ -80,7 +84,11 @@ mod tests {
             missing(&descriptor(name).unwrap(), &mut found);
         }
         assert_eq!(found, Vec::<String>::new(), "add these to names.txt");
-        assert!(Flag::ALL.iter().all(|flag| look_up("flag", flag.code()).is_some_and(|it| it.contains('|'))));
+        assert!(
+            Flag::ALL
+                .iter()
+                .all(|flag| look_up("flag", flag.code()).is_some_and(|texts| texts.contains('|')))
+        );
         assert!(Kind::TABLE.iter().all(|row| look_up("kind", row.name).is_some()));
     }
 

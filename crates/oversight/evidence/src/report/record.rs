@@ -23,6 +23,7 @@ pub(super) fn section(
         heading = heading
             .then(&Html::both("附加记录，不在查询结果中", "added, not in the answer").within("small", ""));
     }
+
     let mut table = Table::default();
     table.row("提交单位", "Submitter", directory.states(row.submitter));
     if let Some(remark) = third_party::remark(package, directory, proven) {
@@ -30,12 +31,15 @@ pub(super) fn section(
     }
     table.row("所报发生时间", "Claimed time", claimed_time(proven, Html::time));
     table.row("入账时间", "Accepted", Html::time(proven.stub.accepted_at));
+
     let signers = proven.cosigned.times.iter().filter_map(|(bureau, _)| proven.members.by_number(*bureau));
     let signers = Html::text(signers.map(|member| &*member.code).collect::<Vec<_>>().join(", "));
     let signers = signers.then(&Html::both("· 不晚于", "no later than"));
     table.row("联署", "Cosigned", signers.then(&Html::time(proven.existed.no_later_than())));
+
     table.row("时间戳", "Time stamp", stamp(package.stamps.get(&row.checkpoint)));
     table.row("标记", "Flags", flags(proven));
+
     if !row.corrected_by.is_empty() {
         let corrections = row.corrected_by.iter().map(|leaf| fields::record(leaf.0).warning());
         table.row("已被更正，见", "Corrected by", Html::lines(corrections));
@@ -44,6 +48,7 @@ pub(super) fn section(
         table.row("效力", "Effect", doubt.warning());
     }
     follow_up::add(&mut table, (package, directory), proven);
+
     if let Some(record) = proven.record.clone() {
         let rest =
             Record { schema_version: 0, ledger_id: Vec::new(), submitter: 0, occurred_at: None, ..record };
@@ -118,10 +123,12 @@ fn flags(proven: &Proven) -> Html {
     if lines.is_empty() {
         lines.push(Html::both("无", "None"));
     }
+
     let judged = Judged::of_leaf(&proven.stub, proven.record.as_ref()).map(|judged| judged.flags);
     let checked = judged.filter(|flags| *flags != Verdict::NONE);
-    lines
-        .extend(checked.map(|it| Html::both("已检查", "Checked:").then(&Html::text(it)).within("small", "")));
+    lines.extend(
+        checked.map(|flags| Html::both("已检查", "Checked:").then(&Html::text(flags)).within("small", "")),
+    );
 
     if proven.stub.kind == Kind::LicenceUsed.number() && !proven.stub.verdict.has(Flag::L01) {
         lines.push(Html::both(

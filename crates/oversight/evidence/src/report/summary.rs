@@ -45,7 +45,8 @@ pub(super) const NOT_PROVEN: [(&str, &str); 7] = [
 
 /// The package's identity, and the members whose keys its proofs rest on.
 pub(super) fn basis(package: &Package, directory: &Directory<'_>) -> Table {
-    let (mut table, founding) = (Table::default(), package.roster.founding());
+    let mut table = Table::default();
+    let founding = package.roster.founding();
     table.row("MANIFEST 摘要", "Digest of MANIFEST", Html::code(package.digest()));
     table.row("杂凑算法", "Hash suite", Html::text(founding.suite));
     if let Some(answer) = &package.answer {
@@ -55,6 +56,7 @@ pub(super) fn basis(package: &Package, directory: &Directory<'_>) -> Table {
             Html::joined(answer.signers().map(Html::text), ", "),
         );
     }
+
     for list in package.roster.lists() {
         let (epoch, from, q) = (list.epoch, list.from, list.q);
         let members = Html::joined(list.members.iter().map(|member| directory.full(member.number)), "、");

@@ -23,13 +23,10 @@ pub struct Authorities(Vec<CertificateDer<'static>>);
 
 impl Authorities {
     /// Reads a PEM file.
-    ///
-    /// # Errors
-    /// If the file cannot be read, or has no valid certificate.
     pub fn read(file: &Path) -> Result<Self, Fault> {
         let invalid = |why: String| Fault::malformed(why).in_file(file.display());
         let certificates = muniment_io::pem::certificates(file).map_err(invalid)?;
-        match certificates.iter().position(|it| Certificate::parse(it).is_none()) {
+        match certificates.iter().position(|der| Certificate::parse(der).is_none()) {
             Some(at) => {
                 Err(invalid(format!("certificate {} is invalid: get it from the authority again", at + 1)))
             }
@@ -38,7 +35,7 @@ impl Authorities {
     }
 
     pub(super) fn certificates(&self) -> Vec<Certificate<'_>> {
-        self.0.iter().filter_map(|it| Certificate::parse(it)).collect()
+        self.0.iter().filter_map(|der| Certificate::parse(der)).collect()
     }
 }
 
@@ -61,9 +58,10 @@ impl<'a> Search<'a> {
         (trusted, others): (&'a [Certificate<'a>], &'a [Certificate<'a>]),
         time: UnixMillis,
     ) -> Result<&'a Certificate<'a>, Fault> {
-        if signer.subject == signer.issuer && trusted.iter().any(|it| it.der == signer.der) {
+        if signer.subject == signer.issuer && trusted.iter().any(|ca| ca.der == signer.der) {
             return check_path(&[signer], time).map(|()| signer);
         }
+
         let mut search = Self { trusted, others, time, signatures: 0, invalid: None, dead_end: None };
         let found = search.extend(&[signer], signer);
         found.ok_or_else(|| search.invalid.or(search.dead_end).unwrap_or_else(|| no_issuer(signer, signer)))
@@ -75,12 +73,13 @@ impl<'a> Search<'a> {
         path: &[&'a Certificate<'a>],
         last: &'a Certificate<'a>,
     ) -> Option<&'a Certificate<'a>> {
-        let trusted = self.trusted.iter().map(|it| (it, true));
-        for (issuer, is_trusted) in trusted.chain(self.others.iter().map(|it| (it, false))) {
-            let is_new = path.iter().all(|it| it.der != issuer.der);
+        let trusted = self.trusted.iter().map(|ca| (ca, true));
+        for (issuer, is_trusted) in trusted.chain(self.others.iter().map(|other| (other, false))) {
+            let is_new = path.iter().all(|known| known.der != issuer.der);
             if issuer.subject != last.issuer || !is_new || self.signatures == SIGNATURES_MAX {
                 continue;
             }
+
             self.signatures += 1;
             let longer = [path, &[issuer]].concat();
             match last.is_signed_by(issuer) {
@@ -110,10 +109,12 @@ fn check_path(path: &[&Certificate<'_>], time: UnixMillis) -> Result<(), Fault> 
             return Err(certificate.refused(&format!("was not valid at the token's time, {}", utc(time))));
         }
         certificate.check_extensions()?;
+
         let Some((signer, between)) = path[..at].split_first() else { continue };
         // A CA's certificate for its own next key does not count.
-        let between = between.iter().filter(|it| it.subject != it.issuer);
+        let between = between.iter().filter(|ca| ca.subject != ca.issuer);
         certificate.check_may_issue(between.clone().count(), is_trusted)?;
+
         for extension in certificate.extensions() {
             let ParsedExtension::NameConstraints(constraints) = extension else { continue };
             for below in between.clone().chain([signer]) {
@@ -124,6 +125,7 @@ fn check_path(path: &[&Certificate<'_>], time: UnixMillis) -> Result<(), Fault> 
             }
         }
     }
+
     if !policy::is_satisfied(&path[..path.len() - 1]) {
         return Err(path[0].refused("lacks a policy that its CA requires"));
     }

@@ -31,9 +31,11 @@ impl<'a> Certificate<'a> {
     pub(super) fn parse(der: &'a [u8]) -> Option<Self> {
         let (_, x509) = X509Certificate::from_der(der).ok()?;
         let mut fields = Fields(der).only(SEQUENCE, "").ok()?.fields();
-        let (signed, algorithm) = (fields.optional(SEQUENCE)?.whole, fields.any()?.identifier()?);
+        let signed = fields.optional(SEQUENCE)?.whole;
+        let algorithm = fields.any()?.identifier()?;
         let signature = fields.only(BITS, "").ok()?.content.strip_prefix(&[0])?;
-        let (subject, issuer) = (Name::parse(x509.subject().as_raw())?, Name::parse(x509.issuer().as_raw())?);
+        let subject = Name::parse(x509.subject().as_raw())?;
+        let issuer = Name::parse(x509.issuer().as_raw())?;
         let is_consistent = x509.signature_algorithm == x509.tbs_certificate.signature;
         is_consistent.then_some(Self { der, x509, subject, issuer, signed, algorithm, signature })
     }
@@ -57,22 +59,22 @@ impl<'a> Certificate<'a> {
     }
 
     pub(super) fn extensions(&self) -> impl Iterator<Item = &ParsedExtension<'a>> + Clone {
-        self.x509.extensions().iter().map(|it| it.parsed_extension())
+        self.x509.extensions().iter().map(|extension| extension.parsed_extension())
     }
 
     /// The OIDs of its policies.
     pub(super) fn policies(&self) -> impl Iterator<Item = &[u8]> {
-        let lists = self.extensions().filter_map(|it| match it {
+        let lists = self.extensions().filter_map(|extension| match extension {
             ParsedExtension::CertificatePolicies(policies) => Some(policies),
             _ => None,
         });
-        lists.flatten().map(|it| it.policy_id.as_bytes())
+        lists.flatten().map(|policy| policy.policy_id.as_bytes())
     }
 
     /// Its subject and its alternative names.
     pub(super) fn names(&self) -> Vec<GeneralName<'_>> {
         let alternatives = self.x509.subject_alternative_name().ok().flatten();
-        let alternatives = alternatives.iter().flat_map(|it| &it.value.general_names).cloned();
+        let alternatives = alternatives.iter().flat_map(|extension| &extension.value.general_names).cloned();
         [GeneralName::DirectoryName(self.x509.subject().clone())].into_iter().chain(alternatives).collect()
     }
 
@@ -102,21 +104,27 @@ impl<'a> Certificate<'a> {
 
     /// Checks RFC 3161 section 2.3, and RFC 5280 section 4.2.1.12: the key is for time stamps alone.
     pub(super) fn check_may_stamp(&self, is_sm2: bool) -> Result<(), Fault> {
-        let extended = self.x509.extended_key_usage().ok().flatten().filter(|it| it.value.time_stamping);
+        let extended =
+            self.x509.extended_key_usage().ok().flatten().filter(|usage| usage.value.time_stamping);
         let Some(extended) = extended else {
             return Err(Fault::tampered("the signer's certificate lacks the usage timeStamping"));
         };
-        let usages = self.x509.extensions().iter().filter_map(|it| {
-            let is_extended = matches!(it.parsed_extension(), ParsedExtension::ExtendedKeyUsage(_));
-            Fields(it.value).optional(SEQUENCE).filter(|_| is_extended)?.fields().all()
+
+        let usages = self.x509.extensions().iter().filter_map(|extension| {
+            let is_extended = matches!(extension.parsed_extension(), ParsedExtension::ExtendedKeyUsage(_));
+            Fields(extension.value).optional(SEQUENCE).filter(|_| is_extended)?.fields().all()
         });
+
         // The RFCs allow further key usages. OpenSSL does not, but SM2 authorities have them.
         let only_signs = |flags: u16| flags & SIGNING != 0 && (is_sm2 || flags & !SIGNING == 0);
         let why = if usages.flatten().count() != 1 {
             "timeStamping is not its only extended key usage"
         } else if !extended.critical {
             "its usage timeStamping is not critical"
-        } else if !self.x509.key_usage().is_ok_and(|usage| usage.is_none_or(|it| only_signs(it.value.flags)))
+        } else if !self
+            .x509
+            .key_usage()
+            .is_ok_and(|usage| usage.is_none_or(|bits| only_signs(bits.value.flags)))
         {
             "its key is not only for signatures"
         } else {
@@ -132,16 +140,21 @@ impl<'a> Certificate<'a> {
         else {
             return Err(self.refused("has an invalid extension"));
         };
+
         // Old roots have no basic constraints.
         let is_old_root = is_trusted && (self.x509.version() == X509Version::V1 || usage.is_some());
-        let why = if !basic.as_ref().map_or(is_old_root, |it| it.value.ca) {
+        let why = if !basic.as_ref().map_or(is_old_root, |constraints| constraints.value.ca) {
             "it is not a CA"
-        } else if usage.is_some_and(|it| !it.value.key_cert_sign()) {
+        } else if usage.is_some_and(|bits| !bits.value.key_cert_sign()) {
             "it lacks the usage keyCertSign"
-        } else if basic.and_then(|it| it.value.path_len_constraint).is_some_and(|most| below > most as usize)
+        } else if basic
+            .and_then(|constraints| constraints.value.path_len_constraint)
+            .is_some_and(|most| below > most as usize)
         {
             "it allows fewer CAs below it"
-        } else if !is_trusted && extended.is_some_and(|it| !it.value.time_stamping && !it.value.any) {
+        } else if !is_trusted
+            && extended.is_some_and(|usages| !usages.value.time_stamping && !usages.value.any)
+        {
             "its extended key usages lack timeStamping"
         } else {
             return Ok(());
@@ -155,6 +168,7 @@ impl<'a> Certificate<'a> {
         if self.x509.extensions_map().is_err() {
             return Err(self.refused("has an extension twice"));
         }
+
         for extension in self.x509.extensions() {
             let is_understood = match extension.parsed_extension() {
                 Known::BasicConstraints(_)
@@ -193,7 +207,7 @@ const fn is_checked(oid: &[u8]) -> bool {
 pub(super) fn shown(name: &X509Name<'_>) -> String {
     let mut shown = name.to_string();
     // x509-parser prints a BMPString in hexadecimal, and Chinese CAs use them.
-    for value in name.iter_attributes().map(|it| it.attr_value()) {
+    for value in name.iter_attributes().map(|attribute| attribute.attr_value()) {
         let is_bmp = value.tag().0 == u32::from(name::BMP_STRING) && !value.data.is_empty();
         if let Some(text) = name::text(name::BMP_STRING, value.data).filter(|_| is_bmp) {
             shown = shown.replacen(&hex(value.data).to_uppercase(), &text, 1);

@@ -22,7 +22,6 @@ const IS_CONSTRUCTED: u8 = 0x20;
 /// How deeply values of indefinite length, or the chunks of a string, may be nested.
 const DEPTH_MAX: usize = 16;
 
-/// One value.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Value<'a> {
     pub(super) tag: u8,
@@ -31,7 +30,6 @@ pub(super) struct Value<'a> {
     pub(super) content: &'a [u8],
 }
 
-/// The values that are left to read.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Fields<'a>(pub(super) &'a [u8]);
 

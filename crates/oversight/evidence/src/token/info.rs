@@ -34,19 +34,20 @@ impl Info {
         let policy = oid::dotted(fields.next(OID, "policy")?.content);
         let mut imprint = fields.next(SEQUENCE, "messageImprint")?.fields();
         // Beijing CA writes a bare OID.
-        let bare = imprint.optional(OID).map(|it| Identifier { oid: it.content, parameters: &[] });
+        let bare =
+            imprint.optional(OID).map(|algorithm| Identifier { oid: algorithm.content, parameters: &[] });
         let imprint_algorithm = oid::digest(bare.map_or_else(|| imprint.algorithm("hashAlgorithm"), Ok)?);
         let imprint = imprint.only(OCTETS, "hashedMessage")?.content.to_vec();
         let serial = fields.next(INTEGER, "serialNumber")?.content.to_vec();
         let time =
             time(fields.next(GENERALIZED_TIME, "genTime")?.content).ok_or_else(|| invalid("genTime"))?;
-        let accuracy = fields.optional(SEQUENCE).map(|it| accuracy_ms(it.fields()));
+        let accuracy = fields.optional(SEQUENCE).map(|accuracy| accuracy_ms(accuracy.fields()));
         let accuracy_ms = accuracy.map(|ms| ms.ok_or_else(|| invalid("accuracy"))).transpose()?;
         // The ordering and the nonce.
         for tag in [BOOLEAN, INTEGER] {
             fields.optional(tag);
         }
-        let name = fields.optional(CONSTRUCTED[0]).map(|it| it.content.to_vec());
+        let name = fields.optional(CONSTRUCTED[0]).map(|value| value.content.to_vec());
         if !fields.0.is_empty() {
             refuse_critical(fields.only(CONSTRUCTED[1], "extensions")?.fields())?;
         }

@@ -31,7 +31,7 @@ impl Name {
             (oid.tag == OID).then(|| Attribute { oid: oid.content.to_vec(), value })
         };
         let part = |set: Value<'_>| {
-            let values = set.fields().all().filter(|it| set.tag == SET && !it.is_empty())?;
+            let values = set.fields().all().filter(|values| set.tag == SET && !values.is_empty())?;
             let mut attributes = values.into_iter().map(attribute).collect::<Option<Vec<_>>>()?;
             attributes.sort();
             Some(attributes)
@@ -41,13 +41,18 @@ impl Name {
     }
 
     fn texts<'a>(&'a self, oid: &'a [u8]) -> impl Iterator<Item = &'a str> {
-        self.0.iter().flatten().filter(move |it| it.oid == oid).filter_map(|it| it.value.as_deref().ok())
+        self.0
+            .iter()
+            .flatten()
+            .filter(move |attribute| attribute.oid == oid)
+            .filter_map(|attribute| attribute.value.as_deref().ok())
     }
 
     /// The mail addresses and host names in it, to which constraints apply too.
     pub(super) fn addresses(&self) -> impl Iterator<Item = GeneralName<'_>> {
         let is_host = |text: &&str| {
-            text.contains('.') && text.bytes().all(|it| it.is_ascii_alphanumeric() || b"-._".contains(&it))
+            text.contains('.')
+                && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._".contains(&byte))
         };
         let hosts = self.texts(oid::COMMON_NAME).filter(is_host).map(GeneralName::DNSName);
         hosts.chain(self.texts(oid::EMAIL_ADDRESS).map(GeneralName::RFC822Name))
@@ -74,7 +79,8 @@ pub(super) fn is_allowed(name: &GeneralName<'_>, constraints: &NameConstraints<'
     };
     let (permitted, excluded) =
         (compare(&constraints.permitted_subtrees), compare(&constraints.excluded_subtrees));
-    (permitted.is_empty() || permitted.contains(&Some(true))) && excluded.iter().all(|it| *it == Some(false))
+    (permitted.is_empty() || permitted.contains(&Some(true)))
+        && excluded.iter().all(|is_match| *is_match == Some(false))
 }
 
 fn is_within(name: &GeneralName<'_>, base: &GeneralName<'_>) -> Option<bool> {

@@ -65,7 +65,7 @@ pub(super) fn any_digest(named: Identifier<'_>) -> Option<Algorithm> {
 
 /// As [`any_digest`], but without SHA-1, which has collisions.
 pub(super) fn digest(named: Identifier<'_>) -> Option<Algorithm> {
-    any_digest(named).filter(|it| *it != Algorithm::Sha1)
+    any_digest(named).filter(|algorithm| *algorithm != Algorithm::Sha1)
 }
 
 /// An OID in its dotted form, or in hexadecimal if an arc has over 128 bits. asn1-rs misreads large arcs.

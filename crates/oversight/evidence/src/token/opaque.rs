@@ -18,7 +18,8 @@ pub(crate) fn check_opaque(bytes: &[u8], note: &[u8]) -> Result<(), Fault> {
         return Err(Fault::undecidable("the file is empty: request the time stamp again"));
     }
     let other_note = || Token::parse(bytes).ok()?.info.check_imprint(note).err();
-    if let Some(fault) = refusal(bytes).or_else(|| other_note().filter(|it| it.outcome == Outcome::Tampered))
+    if let Some(fault) =
+        refusal(bytes).or_else(|| other_note().filter(|fault| fault.outcome == Outcome::Tampered))
     {
         return Err(fault);
     }
@@ -36,20 +37,21 @@ pub(crate) fn check_opaque(bytes: &[u8], note: &[u8]) -> Result<(), Fault> {
 
 pub(super) fn is_page(bytes: &[u8]) -> bool {
     let starts_with = |start: &[u8]| {
-        bytes.trim_ascii_start().get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(start))
+        bytes.trim_ascii_start().get(..start.len()).is_some_and(|found| found.eq_ignore_ascii_case(start))
     };
     starts_with(b"<!doctype html") || starts_with(b"<html")
 }
 
 /// Whether a digest of the note is in these bytes: as it is, in hexadecimal, or within base64.
 fn has_digest(bytes: &[u8], note: &[u8]) -> bool {
-    let has = |all: &[u8], part: &[u8]| all.windows(part.len()).any(|it| it == part);
+    let has = |all: &[u8], part: &[u8]| all.windows(part.len()).any(|window| window == part);
     // This also drops the line breaks of PEM, and the backslash that JSON may put before a slash.
-    let text: Vec<u8> = bytes.iter().copied().filter(|it| it.is_ascii_graphic() && *it != b'\\').collect();
+    let text: Vec<u8> =
+        bytes.iter().copied().filter(|byte| byte.is_ascii_graphic() && *byte != b'\\').collect();
     let lower_case = text.to_ascii_lowercase();
     [Algorithm::Sha1, Algorithm::Sha256, Algorithm::Sha384, Algorithm::Sha512, Algorithm::Sm3].iter().any(
-        |it| {
-            let digest = it.hash(note);
+        |algorithm| {
+            let digest = algorithm.hash(note);
             // Base64 encodes groups of three bytes, and the digest may start anywhere in one.
             let groups = |skipped: usize| digest[skipped..].as_chunks::<3>().0.as_flattened();
             has(bytes, &digest)

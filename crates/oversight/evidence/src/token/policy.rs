@@ -14,7 +14,9 @@ use super::oid::ANY_POLICY;
 pub(super) fn is_satisfied(path: &[&Certificate<'_>]) -> bool {
     let mut expected = BTreeSet::from([ANY_POLICY]);
     // How many more certificates may lack a policy, map policies, or use `anyPolicy`.
-    let (mut without, mut mapping, mut any) = (u32::MAX, u32::MAX, u32::MAX);
+    let mut without = u32::MAX;
+    let mut mapping = u32::MAX;
+    let mut any = u32::MAX;
     for (at, certificate) in path.iter().enumerate().rev() {
         let is_counted = at == 0 || certificate.subject != certificate.issuer;
         let mut stated: BTreeSet<&[u8]> = certificate.policies().collect();
@@ -32,11 +34,11 @@ pub(super) fn is_satisfied(path: &[&Certificate<'_>]) -> bool {
         [without, mapping, any] = [without, mapping, any].map(|left| left.saturating_sub(is_counted.into()));
         for extension in certificate.extensions() {
             match extension {
-                ParsedExtension::PolicyConstraints(it) => {
-                    without = without.min(it.require_explicit_policy.unwrap_or(u32::MAX));
-                    mapping = mapping.min(it.inhibit_policy_mapping.unwrap_or(u32::MAX));
+                ParsedExtension::PolicyConstraints(constraints) => {
+                    without = without.min(constraints.require_explicit_policy.unwrap_or(u32::MAX));
+                    mapping = mapping.min(constraints.inhibit_policy_mapping.unwrap_or(u32::MAX));
                 }
-                ParsedExtension::InhibitAnyPolicy(it) => any = any.min(it.skip_certs),
+                ParsedExtension::InhibitAnyPolicy(inhibit) => any = any.min(inhibit.skip_certs),
                 _ => {}
             }
         }
@@ -51,22 +53,25 @@ fn mapped<'a>(
     is_allowed: bool,
 ) -> BTreeSet<&'a [u8]> {
     let mut mapped = policies.clone();
-    let mappings = mappings(ca).filter(|it| policies.contains(it.issuer_domain_policy.as_bytes()));
-    mappings.clone().for_each(|it| mapped.retain(|policy| *policy != it.issuer_domain_policy.as_bytes()));
-    mapped.extend(mappings.filter(|_| is_allowed).map(|it| it.subject_domain_policy.as_bytes()));
+    let mappings = mappings(ca).filter(|mapping| policies.contains(mapping.issuer_domain_policy.as_bytes()));
+    mappings
+        .clone()
+        .for_each(|mapping| mapped.retain(|policy| *policy != mapping.issuer_domain_policy.as_bytes()));
+    mapped.extend(mappings.filter(|_| is_allowed).map(|mapping| mapping.subject_domain_policy.as_bytes()));
     mapped
 }
 
 /// No CA may map from or to `anyPolicy`.
 fn maps_any(ca: &Certificate<'_>) -> bool {
-    mappings(ca).any(|it| {
-        [it.issuer_domain_policy.as_bytes(), it.subject_domain_policy.as_bytes()].contains(&ANY_POLICY)
+    mappings(ca).any(|mapping| {
+        [mapping.issuer_domain_policy.as_bytes(), mapping.subject_domain_policy.as_bytes()]
+            .contains(&ANY_POLICY)
     })
 }
 
 fn mappings<'a>(ca: &'a Certificate<'_>) -> impl Iterator<Item = &'a PolicyMapping<'a>> + Clone {
-    let lists = ca.extensions().filter_map(|it| match it {
-        ParsedExtension::PolicyMappings(it) => Some(&it.mappings),
+    let lists = ca.extensions().filter_map(|extension| match extension {
+        ParsedExtension::PolicyMappings(listed) => Some(&listed.mappings),
         _ => None,
     });
     lists.flatten()

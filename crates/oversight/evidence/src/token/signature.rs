@@ -48,7 +48,7 @@ impl Scheme {
             (oid::EC_KEY, _) if digest == Algorithm::Sm3 => Some(Self::Sm2),
             (oid::EC_KEY, _) | (_, Some(Self::Ecdsa(_))) => Some(Self::Ecdsa(digest)),
             (oid::ED25519, scheme) => scheme.filter(|_| digest == Algorithm::Sha512),
-            (_, scheme) => scheme.filter(|it| (*it == Self::Sm2) == (digest == Algorithm::Sm3)),
+            (_, scheme) => scheme.filter(|named| (*named == Self::Sm2) == (digest == Algorithm::Sm3)),
         }
     }
 
@@ -57,35 +57,37 @@ impl Scheme {
     pub(super) fn verify(self, key_info: &[u8], message: &[u8], signature: &[u8]) -> Option<bool> {
         use Algorithm::{Sha256, Sha384, Sha512};
         let mut fields = Fields(key_info).optional(SEQUENCE)?.fields();
-        let (named, key) = (fields.any()?.identifier()?, fields.optional(BITS)?.content.strip_prefix(&[0])?);
+        let named = fields.any()?.identifier()?;
+        let key = fields.optional(BITS)?.content.strip_prefix(&[0])?;
         let curve = Fields(named.parameters).optional(OID).filter(|_| named.oid == oid::EC_KEY);
         let is_rsa = || fits_ring(key) == Some(true);
         // ring is much faster, but lacks SHA-512, P-521 and compressed points.
         let is_whole = key.first() == Some(&UNCOMPRESSED);
-        let algorithm: &dyn VerificationAlgorithm = match (self, curve.map_or(named.oid, |it| it.content)) {
-            (Self::Rsa(digest), oid::RSA_KEY) if is_rsa() => match digest {
-                Sha256 => &ring_algorithms::RSA_PKCS1_2048_8192_SHA256,
-                Sha384 => &ring_algorithms::RSA_PKCS1_2048_8192_SHA384,
-                Sha512 => &ring_algorithms::RSA_PKCS1_2048_8192_SHA512,
+        let algorithm: &dyn VerificationAlgorithm =
+            match (self, curve.map_or(named.oid, |value| value.content)) {
+                (Self::Rsa(digest), oid::RSA_KEY) if is_rsa() => match digest {
+                    Sha256 => &ring_algorithms::RSA_PKCS1_2048_8192_SHA256,
+                    Sha384 => &ring_algorithms::RSA_PKCS1_2048_8192_SHA384,
+                    Sha512 => &ring_algorithms::RSA_PKCS1_2048_8192_SHA512,
+                    _ => return None,
+                },
+                (Self::RsaPss(digest), oid::RSA_KEY | oid::RSA_PSS) if is_rsa() => match digest {
+                    Sha256 => &ring_algorithms::RSA_PSS_2048_8192_SHA256,
+                    Sha384 => &ring_algorithms::RSA_PSS_2048_8192_SHA384,
+                    Sha512 => &ring_algorithms::RSA_PSS_2048_8192_SHA512,
+                    _ => return None,
+                },
+                (Self::Ed25519, oid::ED25519) => &ring_algorithms::ED25519,
+                (Self::Ecdsa(Sha256), oid::P256) if is_whole => &ring_algorithms::ECDSA_P256_SHA256_ASN1,
+                (Self::Ecdsa(Sha384), oid::P256) if is_whole => &ring_algorithms::ECDSA_P256_SHA384_ASN1,
+                (Self::Ecdsa(Sha256), oid::P384) if is_whole => &ring_algorithms::ECDSA_P384_SHA256_ASN1,
+                (Self::Ecdsa(Sha384), oid::P384) if is_whole => &ring_algorithms::ECDSA_P384_SHA384_ASN1,
+                (Self::Ecdsa(digest @ (Sha256 | Sha384 | Sha512)), curve) => {
+                    return ecdsa(curve, key, &digest.hash(message), signature);
+                }
+                (Self::Sm2, oid::SM2_CURVE) => return sm2(key, message, signature),
                 _ => return None,
-            },
-            (Self::RsaPss(digest), oid::RSA_KEY | oid::RSA_PSS) if is_rsa() => match digest {
-                Sha256 => &ring_algorithms::RSA_PSS_2048_8192_SHA256,
-                Sha384 => &ring_algorithms::RSA_PSS_2048_8192_SHA384,
-                Sha512 => &ring_algorithms::RSA_PSS_2048_8192_SHA512,
-                _ => return None,
-            },
-            (Self::Ed25519, oid::ED25519) => &ring_algorithms::ED25519,
-            (Self::Ecdsa(Sha256), oid::P256) if is_whole => &ring_algorithms::ECDSA_P256_SHA256_ASN1,
-            (Self::Ecdsa(Sha384), oid::P256) if is_whole => &ring_algorithms::ECDSA_P256_SHA384_ASN1,
-            (Self::Ecdsa(Sha256), oid::P384) if is_whole => &ring_algorithms::ECDSA_P384_SHA256_ASN1,
-            (Self::Ecdsa(Sha384), oid::P384) if is_whole => &ring_algorithms::ECDSA_P384_SHA384_ASN1,
-            (Self::Ecdsa(digest @ (Sha256 | Sha384 | Sha512)), curve) => {
-                return ecdsa(curve, key, &digest.hash(message), signature);
-            }
-            (Self::Sm2, oid::SM2_CURVE) => return sm2(key, message, signature),
-            _ => return None,
-        };
+            };
         Some(UnparsedPublicKey::new(algorithm, key).verify(message, signature).is_ok())
     }
 }
@@ -95,7 +97,7 @@ fn ecdsa(curve: &[u8], key: &[u8], digest: &[u8], signature: &[u8]) -> Option<bo
         ($curve:ident) => {{
             let key = $curve::ecdsa::VerifyingKey::from_sec1_bytes(key).ok()?;
             let signature = $curve::ecdsa::Signature::from_der(signature);
-            Some(signature.is_ok_and(|it| key.verify_prehash(digest, &it).is_ok()))
+            Some(signature.is_ok_and(|parsed| key.verify_prehash(digest, &parsed).is_ok()))
         }};
     }
     match curve {
@@ -119,7 +121,8 @@ fn sm2(key: &[u8], message: &[u8], signature: &[u8]) -> Option<bool> {
 /// Whether ring takes an `RSAPublicKey`: its exponent must be below 2^33.
 fn fits_ring(key: &[u8]) -> Option<bool> {
     let mut fields = Fields(key).optional(SEQUENCE)?.fields();
-    let (modulus, exponent) = (fields.optional(INTEGER)?.content, fields.optional(INTEGER)?.content);
+    let modulus = fields.optional(INTEGER)?.content;
+    let exponent = fields.optional(INTEGER)?.content;
     let is_small = matches!(exponent, [0 | 1, _, _, _, _]) || exponent.len() < 5;
     Some(is_small && RSA_BYTES.contains(&modulus.strip_prefix(&[0]).unwrap_or(modulus).len()))
 }
@@ -135,9 +138,11 @@ pub(super) fn is_supported_key(key_info: &[u8]) -> bool {
 fn pss_digest(parameters: &[u8]) -> Option<Algorithm> {
     let mut fields = Fields(parameters).only(SEQUENCE, "").ok()?.fields();
     let mut field = |number: usize| fields.optional(CONSTRUCTED[number])?.fields().any();
-    let (digest, mask) = (oid::digest(field(0)?.identifier()?)?, field(1)?.identifier()?);
+    let digest = oid::digest(field(0)?.identifier()?)?;
+    let mask = field(1)?.identifier()?;
     let mask_digest = oid::digest(Fields(mask.parameters).any()?.identifier()?);
-    let (salt, trailer) = (field(2)?.number()?, field(3).map_or(Some(1), Value::number));
+    let salt = field(2)?.number()?;
+    let trailer = field(3).map_or(Some(1), Value::number);
     let fits = mask.oid == oid::MGF1 && mask_digest == Some(digest) && salt == digest.hash(&[]).len() as u64;
     (fits && trailer == Some(1) && fields.0.is_empty()).then_some(digest)
 }

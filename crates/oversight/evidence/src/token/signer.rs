@@ -69,9 +69,9 @@ impl<'a> Signer<'a> {
         if ids.is_empty() && digest != Algorithm::Sm3 {
             return Err(invalid(SIGNING_CERTIFICATE));
         }
-        let is_named = |it: &&Certificate<'_>| match &ids[..] {
-            [] => self.names(it),
-            ids => ids.iter().all(|id| id.names(it)),
+        let is_named = |certificate: &&Certificate<'_>| match &ids[..] {
+            [] => self.names(certificate),
+            ids => ids.iter().all(|id| id.names(certificate)),
         };
         let certificate = certificates.iter().find(is_named).ok_or_else(|| {
             Fault::undecidable("the token lacks its signer's certificate: request it with `-cert`")
@@ -96,8 +96,7 @@ impl<'a> Signer<'a> {
     /// Whether `sid` names this certificate. It is not signed, but other verifiers go by it.
     fn names(&self, certificate: &Certificate<'_>) -> bool {
         if self.id.tag != SEQUENCE {
-            let is_id =
-                |it: &_| matches!(it, ParsedExtension::SubjectKeyIdentifier(id) if id.0 == self.id.content);
+            let is_id = |extension: &_| matches!(extension, ParsedExtension::SubjectKeyIdentifier(id) if id.0 == self.id.content);
             return certificate.extensions().any(is_id);
         }
         matches!(self.id.fields().all().as_deref(), Some([issuer, serial])
@@ -106,7 +105,8 @@ impl<'a> Signer<'a> {
 
     /// The values of a signed attribute, which must not occur twice.
     fn attribute(&self, oid: &[u8]) -> Result<Option<Fields<'a>>, Fault> {
-        let (mut attributes, mut found) = (self.attributes.fields(), None);
+        let mut attributes = self.attributes.fields();
+        let mut found = None;
         while !attributes.0.is_empty() {
             let mut attribute = attributes.next(SEQUENCE, "signedAttrs")?.fields();
             let is_wanted = attribute.next(OID, "attrType")?.content == oid;
@@ -148,7 +148,7 @@ impl<'a> CertificateId<'a> {
             Some(certificate.has_serial(issuer, fields.optional(INTEGER)?.content))
         };
         self.algorithm.hash(certificate.der) == self.digest
-            && self.issuer_and_serial.is_none_or(|it| has_serial(it) == Some(true))
+            && self.issuer_and_serial.is_none_or(|value| has_serial(value) == Some(true))
     }
 }
 

@@ -26,11 +26,11 @@ pub(super) fn certificate(value: Value<'_>) -> Option<()> {
     algorithm(fields.any()?)?;
     name(fields.optional(SEQUENCE)?)?;
     let times = fields.optional(SEQUENCE)?.fields().all()?;
-    check(times.len() == 2 && times.iter().all(|it| [UTC_TIME, GENERALIZED_TIME].contains(&it.tag)))?;
+    check(times.len() == 2 && times.iter().all(|time| [UTC_TIME, GENERALIZED_TIME].contains(&time.tag)))?;
     name(fields.optional(SEQUENCE)?)?;
     let mut key = fields.optional(SEQUENCE)?.fields();
     algorithm(key.any()?)?;
-    bits(only(key).filter(|it| it.tag == BITS)?)?;
+    bits(only(key).filter(|value| value.tag == BITS)?)?;
     UNIQUE_IDS.into_iter().filter_map(|tag| fields.optional(tag)).try_for_each(bits)?;
     if let Some(extensions) = fields.optional(CONSTRUCTED[3]) {
         each(only(extensions.fields())?, SEQUENCE, extension)?;

@@ -1,4 +1,4 @@
-//! Sorts what a reader finds by day, and notes what each day's results depend on.
+//! Sorts what an evaluator finds by day, and notes what each day's results depend on.
 
 use std::collections::{BTreeMap, BTreeSet};
 

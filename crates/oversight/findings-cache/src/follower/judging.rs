@@ -57,15 +57,15 @@ impl Memory {
         let Self { rows, state, .. } = self;
         state.all_cases = None;
         let kept = Kept::new(scene, rows, state.end);
-        let mut reader = Box::pin(Evaluator::for_periods(&kept)).await?;
-        reader.fetch_targets(UnixMillis(0)).await?;
-        state.cases = reader.awaiting_cases();
+        let mut evaluator = Box::pin(Evaluator::for_periods(&kept)).await?;
+        evaluator.fetch_targets(UnixMillis(0)).await?;
+        state.cases = evaluator.awaiting_cases();
 
         let mut committed = Instant::now();
         loop {
             progress(Progress::Judging { done: total - state.schedule.dirty.len() as u64, total });
             let Some(days) = take_run(&mut state.schedule.dirty) else { break };
-            Box::pin(judge_run(&kept, &mut reader, state, dir, days)).await?;
+            Box::pin(judge_run(&kept, &mut evaluator, state, dir, days)).await?;
 
             if committed.elapsed() >= COMMIT_INTERVAL {
                 state.commit(&mut kept.rows())?;
@@ -73,8 +73,8 @@ impl Memory {
             }
         }
 
-        let cases = Box::pin(reader.judged_cases(|_| true)).await?;
-        let stored = StoredCases { cases, has_withheld: reader.has_withheld_cases() };
+        let cases = Box::pin(evaluator.judged_cases(|_| true)).await?;
+        let stored = StoredCases { cases, has_withheld: evaluator.has_withheld_cases() };
         state.all_cases = Some(stored.write(dir).on_file(format!("write to {dir}"))?);
 
         state.commit(&mut kept.rows())?;
@@ -138,7 +138,7 @@ fn take_run(dirty: &mut BTreeSet<u64>) -> Option<Days> {
 
 async fn judge_run(
     kept: &Kept<'_>,
-    reader: &mut Evaluator<'_>,
+    evaluator: &mut Evaluator<'_>,
     state: &mut State,
     dir: &StoreDir,
     days: Days,
@@ -157,7 +157,7 @@ async fn judge_run(
     };
 
     let mut sink = DaySink::new(days, now, &state.cases);
-    let counted = Box::pin(reader.split_period(&period, &kinds, &mut sink, split)).await?;
+    let counted = Box::pin(evaluator.split_period(&period, &kinds, &mut sink, split)).await?;
     let checks = std::mem::take(&mut *kept.checks());
 
     for (day, (mut results, notes)) in sink.finish(counted) {
@@ -166,7 +166,7 @@ async fn judge_run(
                 results.hours.entry(hour).or_default().merge(folded, Sign::Plus);
             }
         }
-        results.uses.merge(folded_uses(kept, reader, day).await?, Sign::Plus);
+        results.uses.merge(folded_uses(kept, evaluator, day).await?, Sign::Plus);
         kept.rows().put(Shelf::Checks.key(&[day]), &(day, checks.clone()));
 
         let (index, counts_checksum) = results.write(dir, day).on_file(format!("write to {dir}"))?;
@@ -176,9 +176,9 @@ async fn judge_run(
 }
 
 /// A day's last folded uses. Where one has been corrected since, the ledger gives the one before.
-async fn folded_uses(kept: &Kept<'_>, reader: &Evaluator<'_>, day: u64) -> Result<Uses> {
+async fn folded_uses(kept: &Kept<'_>, evaluator: &Evaluator<'_>, day: u64) -> Result<Uses> {
     let scene = kept.scene;
-    let is_corrected = |found: &LedgerRecord| reader.corrections().of(found).next().is_some();
+    let is_corrected = |found: &LedgerRecord| evaluator.corrections().of(found).next().is_some();
     let mut uses: Uses = kept.rows().get(&Shelf::Uses.key(&[day]))?.unwrap_or_default();
 
     let mut outdated = BTreeSet::new();
@@ -202,8 +202,8 @@ async fn folded_uses(kept: &Kept<'_>, reader: &Evaluator<'_>, day: u64) -> Resul
         let of_bureau = Question { submitters: vec![submitter], ..on_days(Days::one(day), &USES) };
         let of_grant = Question { authorisations: vec![grant.0], ..of_bureau.clone() };
 
-        if !is_permitted(scan_until(scene.ledger, of_grant, reader.basis.end, &mut add).await)? {
-            scan_until(scene.ledger, of_bureau, reader.basis.end, &mut add).await?;
+        if !is_permitted(scan_until(scene.ledger, of_grant, evaluator.basis.end, &mut add).await)? {
+            scan_until(scene.ledger, of_bureau, evaluator.basis.end, &mut add).await?;
         }
     }
 

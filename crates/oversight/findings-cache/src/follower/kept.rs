@@ -1,4 +1,4 @@
-//! The kept records as a [`Source`]. It gives a reader all that can change their results, and leaves out the rest.
+//! The kept records as a [`Source`]. It gives an evaluator all that can change their results, and leaves out the rest.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
@@ -69,7 +69,7 @@ impl<'a> Kept<'a> {
         } else if let Some(period) = question.occurred {
             self.by_days(Days::between(period.from_ms, period.to_ms.saturating_sub(1)), &kinds, visit)
         } else if question.flags_any != 0 {
-            // A reader looks among the flagged retries only for those that are named.
+            // An evaluator looks among the flagged retries only for those that are named.
             self.rows().records(&Shelf::Named.key(&[]), visit)
         } else if let Some(shelf) = shelf {
             self.rows().records(&shelf.key(&[]), visit)

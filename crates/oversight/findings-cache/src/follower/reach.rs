@@ -104,7 +104,7 @@ impl Topic {
         Self::new(Cause::Catalogue, 0, [""; 2])
     }
 
-    /// These mirror the record's [`Needs`](crate::context::Needs).
+    /// These mirror the record's `Needs` in `muniment-findings`.
     fn all_of(
         found: &LedgerRecord,
         versions: &[Record],

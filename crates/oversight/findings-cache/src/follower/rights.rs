@@ -162,7 +162,7 @@ impl Memory {
             new.governed_by.map(|(_, rules)| rules) != old.governed_by.map(|(_, rules)| rules);
         if !new.reads_all {
             for entry in new.entries.difference(&old.entries) {
-                if !Entry(entry).prefix().is_none() {
+                if Entry(entry).prefix().is_some() {
                     return Err(Error::Unusable(format!("your bureau has gained the names {entry}")));
                 }
                 state.gained.names.insert(entry.clone());
@@ -202,7 +202,7 @@ impl Memory {
             }
 
             if new.owner != old.owner {
-                if !(is_ours || !old.is_relied_on) {
+                if old.is_relied_on && !is_ours {
                     return Err(Error::Unusable(format!("your bureau may no longer read for {text}")));
                 }
                 changed.push((text.clone(), new));

@@ -35,9 +35,6 @@ impl Store {
     }
 
     /// Visits the rows of one day, in no order.
-    ///
-    /// # Errors
-    /// If a file is damaged, or `visit` fails.
     pub fn each_row<E: From<Error> + From<serde_json::Error>>(
         &self,
         list: DayList,

@@ -90,10 +90,15 @@ impl Followed for Ledger<'_> {
 pub struct Present {
     /// What a store must have been made for.
     pub(crate) identity: String,
+    /// The caller's bureau.
     pub bureau: BureauNumber,
+    /// What that bureau may read.
     pub audience: Audience,
+    /// The time just before the ledger was asked.
     pub now: UnixMillis,
+    /// The leaf after the last that a quorum has signed.
     pub end: LeafIndex,
+    /// The names and roles before `end`.
     pub governed: Governed,
 }
 

@@ -68,9 +68,6 @@ impl LicencePreview {
     }
 
     /// Takes every licence as new.
-    ///
-    /// # Errors
-    /// If no temporary file can be created.
     pub fn without_ledger(client: &Client, job: &Job) -> Result<Self, ImportError> {
         let dir =
             client.state_dir().filter(|dir| dir.is_dir()).map_or_else(std::env::temp_dir, Path::to_owned);
@@ -99,9 +96,6 @@ impl LicencePreview {
     }
 
     /// Adds what `rows` has just returned. The caller reports bad rows.
-    ///
-    /// # Errors
-    /// If a temporary file cannot be written.
     pub fn add(
         &mut self,
         file: &Path,
@@ -122,9 +116,6 @@ impl LicencePreview {
     }
 
     /// Compares the rows, and reports their conflicts.
-    ///
-    /// # Errors
-    /// If a temporary file cannot be read, or the observer fails.
     pub fn finish(self, observer: &dyn Observer) -> Result<LicenceForecast, ImportError> {
         let mut forecast = LicenceForecast { is_compared: self.lock.is_some(), ..LicenceForecast::default() };
         let mut unrecorded = 0;

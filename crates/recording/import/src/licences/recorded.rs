@@ -26,7 +26,6 @@ pub(super) struct Term {
     pub(super) ends: Ends,
 }
 
-/// A term's suspensions and revocation.
 #[derive(Default)]
 pub(super) struct Ends {
     /// The suspensions that no later one has replaced.

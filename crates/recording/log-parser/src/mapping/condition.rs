@@ -2,7 +2,6 @@
 
 use crate::fields::{Fields, scalar_text};
 
-/// A test of one of a row's fields.
 #[derive(Clone, Debug)]
 pub(super) struct Condition {
     pub(super) field: String,

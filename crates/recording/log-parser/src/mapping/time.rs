@@ -56,7 +56,6 @@ pub(super) enum Precision {
     Month,
 }
 
-/// The time zone of local times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Zone {
     Offset(FixedOffset),

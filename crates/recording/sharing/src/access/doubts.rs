@@ -15,9 +15,6 @@ use crate::{Result, Sharing};
 
 impl Sharing<'_> {
     /// The likely mistake in an access that would get this verdict, if there is one.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn doubt_about(&self, access: &Access, verdict: Verdict) -> Result<Option<String>> {
         let Access { body, cited, entry, .. } = access;
         let verdict = omissions::recorded_flags(verdict, body);

@@ -3,10 +3,11 @@
 use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Side, Time};
+use muniment_reader::DAY_MS;
 use muniment_reader::words::time;
 
 use super::recorded::Report;
-use super::report::{DAY_MS, doubtful};
+use super::report::doubtful;
 use super::{Citation, TypedAccess};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::{Result, Sharing};

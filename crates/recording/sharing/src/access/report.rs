@@ -4,13 +4,13 @@ use muniment_core::v1::{AccessExecuted, Side, Time};
 use muniment_core::{LeafIndex, UnixMillis, Verdict};
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{CheckAccessRequest, check_access_request};
+use muniment_reader::DAY_MS;
 use muniment_reader::words::time;
 
 use super::{Access, Citation, TypedAccess, if_offered, omissions};
 use crate::RefusalKind::Invalid;
 use crate::{Draft, Result, Sharing};
 
-pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How far this machine's clock may be behind that of a typed time. It is well within what flag T02 allows.
 const CLOCK_MARGIN_MS: u64 = 60_000;
 

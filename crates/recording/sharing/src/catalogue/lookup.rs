@@ -33,9 +33,6 @@ impl Sharing<'_> {
 
     /// As [`Self::entry`], but gives a code. That also works for a withheld entry, if the caller has a grant or
     /// an application for it, or accepts unlisted names.
-    ///
-    /// # Errors
-    /// As [`Self::entry`].
     pub async fn data_set(
         &self,
         typed: &str,
@@ -65,9 +62,6 @@ impl Sharing<'_> {
     }
 
     /// The readable entries among some codes.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn entries_of(&self, codes: &[String]) -> Result<Vec<Entry>> {
         let mut entries = Vec::new();
 

@@ -90,8 +90,7 @@ impl Sharing<'_> {
             }
         };
 
-        let found = Box::pin(self.client.find_authorisation(record, self.freshness)).await;
-        let found = found?;
+        let found = Box::pin(self.client.find_authorisation(record, self.freshness)).await?;
         let Some(cited) = cited else { return Ok(found.leaf) };
 
         let request = CheckAccessRequest {

@@ -5,6 +5,7 @@ use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Question, Record};
 use muniment_reader::licence_records::decided_licence;
+use muniment_reader::reads::of_kinds;
 use muniment_reader::{Ledger, Proof, Source as _};
 use muniment_state_machine::rules::{LICENCE_DECISIONS, replay_licence};
 
@@ -23,9 +24,6 @@ pub struct LicenceState {
 
 impl Sharing<'_> {
     /// The present state of any bureau's licence. Both names are spelled as in records.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn licence_state(&self, issuer: &String, number: &String) -> Result<LicenceState> {
         // An unknown licence can have records, if another bureau made them before the name had an owner.
         let LicenceCheck { status, judged_at, .. } = self.check_licence(issuer, number).await?;
@@ -122,11 +120,7 @@ impl Sharing<'_> {
         };
 
         let ledger = Ledger { client: self.client, freshness: self.freshness, proof: Proof::List };
-        let question = Question {
-            licences: vec![number.clone()],
-            kinds: LICENCE_DECISIONS.map(|kind| kind.number().into()).into(),
-            ..Question::default()
-        };
+        let question = Question { licences: vec![number.clone()], ..of_kinds(&LICENCE_DECISIONS) };
         let by_issuer = Question { providers: self.parties.names_of(issuer).to_vec(), ..question.clone() };
 
         // An ordinary bureau may ask only by a name that it owns, or for its own records.

@@ -42,7 +42,6 @@ pub(super) struct Table {
     shares: Shares,
 }
 
-/// The dossiers of one kind.
 #[derive(Default)]
 struct Shelf {
     /// Ascending by leaf.

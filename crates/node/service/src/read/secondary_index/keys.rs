@@ -85,7 +85,6 @@ pub(super) const fn occurs_in(field: Field, group: KindGroup) -> bool {
     }
 }
 
-/// The keys of one database.
 #[derive(Clone, Copy)]
 pub(super) struct Keys {
     pub(super) secret: [u8; SECRET_BYTES],

@@ -26,7 +26,6 @@ struct Stated {
     certificate: bool,
 }
 
-/// The fields of a stub that decide which flags are judged.
 #[derive(Clone, Copy)]
 struct StubFields {
     rules: RulesVersion,
