@@ -3,13 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use muniment_client::Client;
-use muniment_client::contexts::user_dir;
-pub(crate) use muniment_client::contexts::{Context, ContextAuthority, Contexts, resolve};
+use muniment_admin::Certificate;
+use muniment_client::contexts::{Context, Contexts, resolve, user_dir};
+use muniment_client::{Client, Options};
 use muniment_core::UnixMillis;
 use muniment_io::{console, now, utc};
 
-use crate::certificate::Certificate;
 use crate::cli::Connection;
 
 /// How long before an outside certificate expires every command says so.
@@ -20,19 +19,36 @@ pub(crate) fn file(connection: &Connection) -> anyhow::Result<PathBuf> {
     Ok(connection.config.clone().map_or_else(default, Ok)?)
 }
 
-pub(crate) fn name(connection: &Connection) -> anyhow::Result<String> {
-    let file = file(connection)?;
-    Ok(Contexts::read(&file)?.chosen(connection.context.as_deref(), &file)?.0.to_owned())
+/// The context that the options choose.
+pub(crate) struct Chosen {
+    /// The contexts file.
+    pub(crate) file: PathBuf,
+    pub(crate) name: String,
+    pub(crate) context: Context,
+}
+
+impl Chosen {
+    pub(crate) fn read(connection: &Connection) -> anyhow::Result<Self> {
+        let file = file(connection)?;
+        let contexts = Contexts::read(&file)?;
+        let (name, context) = contexts.chosen(connection.context.as_deref(), &file)?;
+        Ok(Self { file, name, context: context.clone() })
+    }
 }
 
 /// Returns a client for the chosen context, and the path of its import key.
 pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf)> {
-    let file = file(connection)?;
-    let contexts = Contexts::read(&file)?;
-    let (name, context) = contexts.chosen(connection.context.as_deref(), &file)?;
-
+    let Chosen { file, name, context } = Chosen::read(connection)?;
     warn_of_expiry(&resolve(&file, &context.certificate))?;
-    open(connection, &file, &name, context)
+
+    let mut options = context.options(&file, &name)?;
+    set_deadline(connection, &mut options);
+
+    let import_key = match &context.import_key {
+        Some(key) => resolve(&file, key),
+        None => options.identity.key.with_file_name("import.key"),
+    };
+    Ok((context.client(&file, &options)?, import_key))
 }
 
 /// An outside bureau has no member that would alert it, and its renewal needs a majority's approval.
@@ -54,36 +70,15 @@ fn warn_of_expiry(file: &Path) -> anyhow::Result<()> {
 
 /// The certificate file of the context that `client` uses.
 pub(crate) fn certificate(connection: &Connection) -> anyhow::Result<PathBuf> {
-    let file = file(connection)?;
-    let contexts = Contexts::read(&file)?;
-    let (_, context) = contexts.chosen(connection.context.as_deref(), &file)?;
+    let Chosen { file, context, .. } = Chosen::read(connection)?;
     Ok(resolve(&file, &context.certificate))
 }
 
-/// The store of the context that `client` uses.
-pub(crate) fn store(connection: &Connection) -> anyhow::Result<Option<PathBuf>> {
-    let file = file(connection)?;
-    let contexts = Contexts::read(&file)?;
-    let (_, context) = contexts.chosen(connection.context.as_deref(), &file)?;
-    Ok(context.store.as_ref().map(|store| resolve(&file, store)))
-}
-
-/// Like `client`, for a given context of the contexts file `file`.
-pub(crate) fn open(
-    connection: &Connection,
-    file: &Path,
-    name: &str,
-    context: &Context,
-) -> anyhow::Result<(Client, PathBuf)> {
-    let mut options = context.options(file, name)?;
+/// Applies `--deadline` to a client's options.
+pub(crate) fn set_deadline(connection: &Connection, options: &mut Options) {
     // Without `--deadline`, fail fast, so that a mistyped address is noticed at once.
     options.retry.wait_for_ready = connection.deadline.is_some();
     if let Some(seconds) = connection.deadline {
         options.deadline = Duration::from_secs(seconds);
     }
-    let import_key = match &context.import_key {
-        Some(key) => resolve(file, key),
-        None => options.identity.key.with_file_name("import.key"),
-    };
-    Ok((context.client(file, &options)?, import_key))
 }

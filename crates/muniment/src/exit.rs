@@ -9,7 +9,7 @@ use muniment_import::ImportError;
 use muniment_io::UsageError;
 use muniment_log_parser::{FileError, MappingError};
 
-use crate::failure::cause;
+use crate::failure::{call, cause};
 
 /// Exit codes of every command; append-only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,8 +74,7 @@ impl Exit {
     /// The code of an error that ended a command.
     pub(crate) fn of(error: &anyhow::Error) -> Self {
         let is_closed = |error: &io::Error| error.kind() == io::ErrorKind::BrokenPipe;
-        let is_import_unread = matches!(cause(error), Some(ImportError::Io(error)) if is_closed(error));
-        if is_import_unread || error.downcast_ref().is_some_and(is_closed) {
+        if call(error).is_none() && cause(error).is_some_and(is_closed) {
             return Self::OutputClosed;
         }
 
@@ -105,6 +104,7 @@ impl Exit {
 /// The class of an error that comes from one of the libraries.
 fn class_of_library(error: &anyhow::Error) -> Option<Class> {
     let classes = [
+        cause(error).map(muniment_admin::Error::class),
         cause(error).map(ImportError::class),
         cause(error).map(muniment_bridge::BridgeError::class),
         cause(error).map(muniment_sharing::Error::class),

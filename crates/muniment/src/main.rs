@@ -7,7 +7,6 @@
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
 mod bench;
-mod certificate;
 mod cli;
 mod commands;
 mod contexts;

@@ -1,17 +1,16 @@
 //! `muniment certificate`: what to do about a certificate whose key has leaked.
 
-mod log;
 mod revoke;
 mod writes;
 
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use muniment_admin::Certificate;
 use muniment_client::Client;
 use muniment_core::Hash;
 use muniment_io::UsageError;
 
-use crate::certificate::Certificate;
 use crate::cli::Connection;
 use crate::contexts;
 use crate::exit::Exit;

@@ -1,21 +1,19 @@
 //! `muniment context`: manages named sets of endpoints and credentials.
 
-pub(super) mod founders;
-
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use muniment_admin::{Certificate, founders};
+use muniment_client::contexts::{Context, ContextAuthority, Contexts, resolve};
 use muniment_io::{UsageError, console};
 use serde_json::json;
 
-use crate::certificate::Certificate;
 use crate::cli::{Connection, RowsFormat};
-use crate::contexts::{self, Context, ContextAuthority, Contexts};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::{Rows, print_one};
-use crate::secret;
+use crate::{contexts, secret};
 
 /// Commands of `muniment context`.
 #[derive(Debug, Subcommand)]
@@ -200,7 +198,7 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
 }
 
 fn check_trusted_member(context: &Context, file: &Path, domain: &str) -> anyhow::Result<()> {
-    if Certificate::read(&contexts::resolve(file, &context.certificate))?.outside.is_none() {
+    if Certificate::read(&resolve(file, &context.certificate))?.outside.is_none() {
         let why = "--trusted-member is only for a bureau without a member: yours trusts its own nodes";
         return Err(UsageError(why.to_owned()).into());
     }

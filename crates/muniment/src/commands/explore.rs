@@ -8,8 +8,9 @@ use std::io::IsTerminal as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, anyhow, bail};
 use clap::{Args, Subcommand};
+use muniment_admin::{Certificate, Role};
 use muniment_client::Client;
 use muniment_console::console::{Server, Settings, Trace, ping, who};
 use muniment_console::{Api, Local};
@@ -19,9 +20,8 @@ use tokio::signal::unix::{SignalKind, signal};
 use super::stale;
 use super::store::StoreArguments;
 use super::waiting::DeadlineArguments;
-use crate::certificate::Certificate;
 use crate::cli::Connection;
-use crate::contexts;
+use crate::contexts::{self, Chosen};
 use crate::exit::{Exit, Missing};
 
 const STORE_HELP: &str = "The directory for findings and totals, which this command keeps current unless another does. \
@@ -95,7 +95,8 @@ pub(super) async fn run(
     client: &Client,
     arguments: &ExploreArguments,
 ) -> anyhow::Result<Exit> {
-    let (context, port) = (contexts::name(connection)?, arguments.port.unwrap_or(0));
+    let context = Chosen::read(connection)?.name;
+    let port = arguments.port.unwrap_or(0);
     let api = Api {
         client: client.clone(),
         context: context.clone(),
@@ -139,7 +140,7 @@ pub(super) async fn run(
 async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result<Exit> {
     let log = tracing_subscriber::fmt().with_target(false).with_ansi(std::io::stderr().is_terminal());
     log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
-    if check_certificate(connection)? == "client" {
+    if check_certificate(connection)? == Role::Client {
         console::note(
             "this certificate may do more than the console needs: issue one with the role `console` or `clerk`",
         )?;
@@ -153,14 +154,17 @@ async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result
 }
 
 /// Returns the certificate's role. An administrator's would put the bureau's vote behind a login.
-fn check_certificate(connection: &Connection) -> anyhow::Result<String> {
+fn check_certificate(connection: &Connection) -> anyhow::Result<Role> {
     let file = contexts::certificate(connection)?;
-    let role = Certificate::read(&file)?.role;
-    if !["console", "clerk", "reader", "client", "outside"].contains(&role.as_str()) {
+    let certificate = Certificate::read(&file)?;
+
+    if !matches!(certificate.role(), Role::Staff | Role::Client | Role::Outside) {
         let remedy = "issue one with `munimentd setup issue DIR --client console --role console`";
-        let what =
-            format!("{} has the role `{role}`, which the console does not accept: {remedy}", file.display());
-        return Err(UsageError(what).into());
+        let role = certificate.role_name;
+        bail!(UsageError(format!(
+            "{} has the role `{role}`, which the console does not accept: {remedy}",
+            file.display()
+        )));
     }
-    Ok(role)
+    Ok(certificate.role())
 }

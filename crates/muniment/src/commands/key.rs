@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use futures::TryStreamExt as _;
+use muniment_admin::{Certificate, Role};
+use muniment_client::contexts::{Contexts, resolve};
 use muniment_client::{Client, ListOptions};
 use muniment_core::identifier::Identifier;
 use muniment_core::keys::SigningKey;
@@ -17,9 +19,7 @@ use muniment_proto::submission::Level;
 use muniment_proto::v1::RecordFilter;
 use serde_json::json;
 
-use crate::certificate::Certificate;
 use crate::cli::Connection;
-use crate::contexts::Contexts;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
@@ -137,7 +137,7 @@ async fn create_and_bind(
         .with_context(|| format!("rename {} to {}", pending.display(), out.display()))?;
     if let Some(name) = &arguments.client {
         let mut contexts = Contexts::read(&file)?;
-        let dir = std::path::absolute(contexts::resolve(&file, Path::new(".")))?;
+        let dir = std::path::absolute(resolve(&file, Path::new(".")))?;
         let absolute = std::path::absolute(&out)?;
         let stored = absolute.strip_prefix(dir).unwrap_or(&absolute).to_owned();
         contexts.contexts.entry(name.clone()).and_modify(|context| context.admission_key = Some(stored));
@@ -168,19 +168,19 @@ fn locate(
         (Some(certificate), Some(out)) => (certificate.clone(), out.clone(), None),
         _ => {
             let (_, context) = contexts.chosen(arguments.client.as_deref(), file)?;
-            let current = context.admission_key.as_deref().map(|key| contexts::resolve(file, key));
-            let beside = contexts::resolve(file, &context.key.with_extension("admission.key"));
+            let current = context.admission_key.as_deref().map(|key| resolve(file, key));
+            let beside = resolve(file, &context.key.with_extension("admission.key"));
             let out = arguments.out.clone().or_else(|| current.clone()).unwrap_or(beside);
-            (contexts::resolve(file, &context.certificate), out, current)
+            (resolve(file, &context.certificate), out, current)
         }
     };
     let certificate = Certificate::read(&path)?;
     let (_, administrator) = contexts.chosen(connection.context.as_deref(), file)?;
-    let own = Certificate::read(&contexts::resolve(file, &administrator.certificate))?.trust_domain;
+    let own = Certificate::read(&resolve(file, &administrator.certificate))?.trust_domain;
     let (name, domain) = (path.display(), &certificate.trust_domain);
     let refusal = if *domain != own {
         format!("{name} belongs to {domain}, not to {own}: use that bureau's administrator's context")
-    } else if ["console", "clerk", "reader", "reporter", "checker", "stamper"].contains(&&*certificate.role) {
+    } else if matches!(certificate.role(), Role::Staff | Role::SingleJob) {
         format!(
             "{name} is limited to one job, but a dishonest member would let a bound key sign any record: call your \
              own bureau's member or replicas, or bind a client's certificate"
@@ -225,7 +225,7 @@ fn binding(client: &Client, certificate: &Certificate, key: &SigningKey) -> anyh
 /// may be a person's, and so stays out of the ledger.
 fn system(certificate: &Certificate) -> String {
     let system = format!("system:{}", certificate.name);
-    let is_recorded = certificate.role == "client" && Identifier::parse(&system).is_ok();
+    let is_recorded = certificate.role() == Role::Client && Identifier::parse(&system).is_ok();
 
     if is_recorded { system } else { String::new() }
 }

@@ -1,8 +1,6 @@
 //! `muniment member`: bureaus join, leave and replace their nodes.
 
 mod list;
-mod pending;
-mod sync;
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -17,13 +15,15 @@ use muniment_core::v1::record::Body;
 use muniment_io::shell::quote;
 use muniment_io::{UsageError, console};
 
-pub(super) use self::list::member_lists;
-use super::party::change::left_behind;
+use super::party::note_counting;
 use super::proposal;
 use crate::cli::Connection;
+use crate::contexts::{self, Chosen};
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
+use muniment_admin::party_change::left_behind;
+use muniment_admin::sync::Synchronisation;
 
 /// Commands of `muniment member`.
 #[derive(Debug, Subcommand)]
@@ -59,7 +59,11 @@ pub(crate) enum MemberCommand {
     /// do not name all members of some epoch, such as a replica's, keeps them. New members are verified by
     /// their handovers. Changed addresses come only from your own member; all else also works with a
     /// service's certificate. With an outside certificate, it updates only the chosen context.
-    Sync(sync::SyncArguments),
+    Sync {
+        /// Where to write the roster. Default: `roster` beside the context's trust file.
+        #[arg(long, value_name = "FILE")]
+        roster: Option<PathBuf>,
+    },
     /// Write the roster: the founding file, and all later members with their proofs, addresses and CAs.
     ///
     /// It can be used wherever the founding file is, and as the invitation file of any invited node.
@@ -109,13 +113,32 @@ pub(crate) async fn run(
         MemberCommand::Replace(arguments) => invite(client, arguments, true).await,
         MemberCommand::Remove(arguments) => remove(client, arguments, Standing::Member).await,
         MemberCommand::Cancel(arguments) => remove(client, arguments, Standing::Invited).await,
-        MemberCommand::Sync(arguments) => sync::run(connection, client, arguments).await,
+        MemberCommand::Sync { roster } => sync(connection, client, roster).await,
         MemberCommand::Export { file } => {
             OutputFile::Roster.write(&file, &client.roster().await?.encode())?;
             console::note(format_args!("wrote {}", file.display()))?;
             Ok(Exit::Ok)
         }
     }
+}
+
+async fn sync(
+    connection: &Connection,
+    client: &Client,
+    roster_file: Option<PathBuf>,
+) -> anyhow::Result<Exit> {
+    let Chosen { file, name, context } = &Chosen::read(connection)?;
+    let synchronisation = Synchronisation {
+        file,
+        name,
+        context,
+        configure: &|options| contexts::set_deadline(connection, options),
+        on_result: &|line| console::result(line),
+        on_warning: &|line| console::note(format_args!("muniment: {line}")),
+    };
+
+    synchronisation.run(client, roster_file).await?;
+    Ok(Exit::Ok)
 }
 
 /// Proposes an invitation.
@@ -171,7 +194,7 @@ async fn remove(client: &Client, arguments: RemoveArguments, standing: Standing)
     let body = MemberRemoved { bureau: node.number.0, node_id: node.node_id.0, reason: arguments.reason };
     // Read this before submitting, because the member that serves it may be the one that leaves.
     let advice = if standing == Standing::Member {
-        Some(left_behind(client, node.number, &node.code).await?)
+        Some(left_behind(client, node.number, &node.code, note_counting).await?)
     } else {
         None
     };

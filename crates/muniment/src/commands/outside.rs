@@ -1,14 +1,13 @@
 //! `muniment outside`: certificates that a majority pins for a bureau without a member.
 
 mod create;
-pub(super) mod request;
 
 use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use muniment_admin::outside::{Request, check_never_member};
 use muniment_client::Client;
-use muniment_core::roster::Roster;
 use muniment_core::v1::CertificateRevoked;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, Reason};
@@ -19,7 +18,6 @@ use muniment_proto::submission::Level;
 use serde_json::json;
 
 pub(crate) use self::create::run as create;
-use self::request::Request;
 use super::{key, proposal};
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
@@ -169,16 +167,4 @@ async fn revoke_own(
     let json = json!({"leaf": leaf.0, "state": state, "proposal": null});
     print_one(output, &[("leaf", leaf.to_string()), ("state", state)], &json)?;
     Ok(Exit::Ok)
-}
-
-/// Members refuse the outside certificates of a bureau that could once bind certificates alone.
-fn check_never_member(roster: &Roster, bureau: BureauNumber) -> Result<(), UsageError> {
-    match roster.lists().iter().find_map(|list| list.by_number(bureau)) {
-        None => Ok(()),
-        Some(member) => Err(UsageError(format!(
-            "bureau {bureau} has or had the member {}, so it cannot use an outside certificate: use the number \
-             of a bureau that was registered without a member",
-            member.code
-        ))),
-    }
 }

@@ -1,6 +1,5 @@
 //! `muniment party`: the names that a majority assigns to a bureau.
 
-pub(super) mod change;
 mod file;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,6 +24,7 @@ use crate::cli::RowsFormat;
 use crate::commands::stale;
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
+use muniment_admin::party_change::holdings;
 
 /// The longest title in bytes, as for any vocabulary label.
 const TITLE_BYTES_MAX: usize = 256;
@@ -191,6 +191,10 @@ async fn added(
     Ok(words)
 }
 
+pub(super) fn note_counting(error: &muniment_client::Error) {
+    console::note(format_args!("still counting: {error}")).ok();
+}
+
 /// The names that a suspended bureau still holds.
 async fn inherited(
     client: &Client,
@@ -203,7 +207,7 @@ async fn inherited(
         let remedy = format!("a majority first approves `muniment bureau suspend {}`", quote(&name));
         return Err(UsageError(format!("{name} is not suspended, so it keeps its names: {remedy}")).into());
     };
-    let unowned = change::holdings(client, Of::Bureau(former.0)).await?.unowned_names;
+    let unowned = holdings(client, Of::Bureau(former.0), note_counting).await?.unowned_names;
     let own = state.own_names.iter().map(|code| Word { code: code.clone(), label: name.clone() });
     let unowned = unowned.into_iter().map(|code| Word { code, label: String::new() });
     let mut words = Vec::new();

@@ -19,13 +19,14 @@ use muniment_reader::Bureaus;
 use muniment_sharing::calendar::Exceptions;
 use serde_json::{Value, json};
 
-use super::party::change::Change;
+use super::party::note_counting;
 use super::{calendar, rules_notice, view};
 use crate::cli::RowsFormat;
 use crate::commands::stale;
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
 use crate::rows::{Rows, print_one};
+use muniment_admin::party_change::Change;
 
 /// Commands of `muniment proposal`. A bureau proposes with `record submit`, and approves by submitting the
 /// same body.
@@ -71,7 +72,7 @@ pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Re
             let summary = Box::pin(Summary::of(client, &found.record)).await?;
             let change = match found.record.record.as_ref().and_then(|record| record.body.as_ref()) {
                 Some(Body::VocabularyAdopted(list)) if found.proposal.adopted_leaf_index.is_none() => {
-                    Box::pin(Change::of(client, list)).await?
+                    Box::pin(Change::of(client, list, stale::freshness(), note_counting)).await?
                 }
                 _ => None,
             };
@@ -193,8 +194,8 @@ impl ProposalDetails {
         let document = self.record.record.as_ref().and_then(|it| MembershipDocument::of(it.body.as_ref()?));
         let mut json = summary.to_json(&self.proposal, self.needed, &record);
         if let Some(change) = change {
+            json["party_list"] = json!(change);
             lines.extend(change.lines);
-            json["party_list"] = change.json;
         } else if let Some(Record { body: Some(Body::CalendarAdopted(proposed)), .. }) = &self.record.record {
             lines.extend(calendar::in_words(&Exceptions::of(proposed)));
         } else if document.is_none() {

@@ -7,11 +7,12 @@ mod reading;
 use std::path::PathBuf;
 
 use clap::Args;
+use muniment_client::contexts::resolve;
 
 pub(crate) use self::following::{FOLLOW_INTERVAL, FollowerStatus, Following};
 pub(crate) use self::reading::Reading;
 use crate::cli::Connection;
-use crate::contexts;
+use crate::contexts::Chosen;
 
 /// The options that choose a store.
 #[derive(Debug, Args)]
@@ -31,6 +32,7 @@ impl StoreArguments {
         if self.no_store || self.store.is_some() {
             return Ok(self.store.clone());
         }
-        contexts::store(connection)
+        let Chosen { file, context, .. } = Chosen::read(connection)?;
+        Ok(context.store.map(|store| resolve(&file, &store)))
     }
 }

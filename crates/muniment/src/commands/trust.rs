@@ -4,13 +4,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::ensure;
 use clap::Subcommand;
+use muniment_admin::founders::read_trust;
 use muniment_client::Client;
+use muniment_client::contexts::resolve;
 use muniment_core::trust::TrustFile;
 use muniment_io::console;
 
-use super::context::founders::read_trust;
 use crate::cli::Connection;
-use crate::contexts::{self, Contexts};
+use crate::contexts::Chosen;
 use crate::exit::Exit;
 use crate::output_file::OutputFile;
 
@@ -85,8 +86,6 @@ fn extend(file: &Path, verified: &TrustFile) -> anyhow::Result<()> {
 }
 
 fn file_of_context(connection: &Connection) -> anyhow::Result<PathBuf> {
-    let contexts_file = contexts::file(connection)?;
-    let contexts = Contexts::read(&contexts_file)?;
-    let (_, context) = contexts.chosen(connection.context.as_deref(), &contexts_file)?;
-    Ok(contexts::resolve(&contexts_file, &context.trust))
+    let Chosen { file, context, .. } = Chosen::read(connection)?;
+    Ok(resolve(&file, &context.trust))
 }

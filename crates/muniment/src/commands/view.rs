@@ -9,10 +9,10 @@ use muniment_io::utc;
 use muniment_reader::Bureaus;
 use serde_json::{Value, json};
 
-use super::outside::request::Request;
 use super::period::{is_open_ended, span};
 use super::query::period_in_words;
 use crate::proto_json;
+use muniment_admin::outside::Request;
 pub(crate) use muniment_core::terms::cited;
 pub(crate) use muniment_reader::words::{flags, kind_name, meaning};
 

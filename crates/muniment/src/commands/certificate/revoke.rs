@@ -7,6 +7,7 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use clap::Args;
+use muniment_admin::{Certificate, Role};
 use muniment_client::{Client, Error};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{
@@ -20,7 +21,6 @@ use muniment_proto::submission::Level;
 use serde_json::json;
 
 use super::Named;
-use crate::certificate::Certificate;
 use crate::commands::follow_up::own_bureau;
 use crate::commands::proposal::submit_body;
 use crate::exit::Exit;
@@ -58,7 +58,7 @@ pub(super) async fn run(
     let state = leaf.map_or_else(|| "earlier".to_owned(), |leaf| format!("as leaf {leaf}"));
     let mut lines = vec![("key", key.to_string()), ("revoked", state)];
     let is_bare = certificate.is_none();
-    let may_have_voted = certificate.is_none_or(|certificate| certificate.role == "admin");
+    let may_have_voted = certificate.is_none_or(|certificate| certificate.role() == Role::Admin);
     let withdrawn = if may_have_voted { withdraw_approvals(client, bureau).await? } else { Vec::new() };
     lines.extend(withdrawn.iter().map(|index| ("withdrawn", format!("leaf {index}"))));
 
@@ -117,15 +117,15 @@ fn prevent_renewal(contexts_file: &Path, key: Hash) -> anyhow::Result<()> {
 }
 
 fn refuse_unfit(own: &Certificate, key: Hash, certificate: Option<&Certificate>) -> Result<(), UsageError> {
-    let is_copy = |it: &Certificate| it.name.ends_with("-replica") || it.name.ends_with("-backup");
+    let is_member = |node: &Certificate| !node.name.ends_with("-replica") && !node.name.ends_with("-backup");
     let refusal = match certificate {
         _ if key == own.key => {
             "this context uses that key: first give the administrator a new certificate and key"
         }
-        Some(it) if it.outside.is_some() => {
+        Some(certificate) if certificate.outside.is_some() => {
             "a majority revokes an outside certificate: use `muniment outside revoke`"
         }
-        Some(it) if it.role == "node" && !is_copy(it) => {
+        Some(certificate) if certificate.role() == Role::Node && is_member(certificate) => {
             "members check each other's certificates only against revocation lists: put it on your CA's list"
         }
         _ => return Ok(()),

@@ -6,6 +6,8 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use futures::TryStreamExt as _;
+use muniment_admin::Certificate;
+use muniment_admin::write_log::Logged;
 use muniment_client::{Client, ListOptions};
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex};
 use muniment_io::{UsageError, console, utc};
@@ -13,8 +15,6 @@ use muniment_proto::v1::RecordFilter;
 use serde_json::json;
 
 use super::Named;
-use super::log::Logged;
-use crate::certificate::Certificate;
 use crate::commands::follow_up::own_bureau;
 use crate::commands::view::kind_name;
 use crate::exit::Exit;

@@ -14,10 +14,10 @@ use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 
-use crate::commands::member::member_lists;
 use crate::commands::proposal::submit_body;
 use crate::commands::rules_notice::{self, Consent};
 use crate::exit::Exit;
+use muniment_admin::member_lists;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

@@ -10,7 +10,6 @@ use anyhow::Context as _;
 use axum::Router;
 use axum::routing::get;
 use muniment_client::Client;
-use muniment_client::contexts::Contexts;
 use muniment_console::{Activity, SharedStore, StoreUse};
 use muniment_findings_cache::Follower;
 use muniment_io::{UsageError, console};
@@ -24,7 +23,8 @@ use crate::cli::Connection;
 use crate::commands::finding::watch::store_metrics;
 use crate::commands::follow_up;
 use crate::commands::store::{FOLLOW_INTERVAL, FollowerStatus, Following};
-use crate::{contexts, failure};
+use crate::contexts::Chosen;
+use crate::failure;
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(15);
 
@@ -76,10 +76,7 @@ fn choose(
 
 /// Contexts of several ledgers and bureaus can share a state directory.
 fn default_dir(connection: &Connection, client: &Client) -> anyhow::Result<Option<PathBuf>> {
-    let file = contexts::file(connection)?;
-    let contexts = Contexts::read(&file)?;
-    let (name, context) = contexts.chosen(connection.context.as_deref(), &file)?;
-
+    let Chosen { file, name, context } = Chosen::read(connection)?;
     let state = context.options(&file, &name)?.state_dir;
     let ledger = client.trust().ledger_id.to_string();
     Ok(state.zip(client.bureau()).map(|(state, bureau)| state.join(format!("store-{ledger:.16}-{bureau}"))))

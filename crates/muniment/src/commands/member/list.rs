@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::anyhow;
 use clap::Args;
+use muniment_admin::{Pending, member_lists};
 use muniment_client::{Class, Client};
 use muniment_core::invitation::Invitation;
 use muniment_io::console;
@@ -12,10 +12,8 @@ use muniment_proto::header::Freshness;
 use prost::Message as _;
 use serde_json::json;
 
-use super::pending::Pending;
 use crate::cli::RowsFormat;
 use crate::exit::Exit;
-use crate::failure;
 use crate::rows::Rows;
 
 const COLUMNS: &[&str] =
@@ -35,24 +33,6 @@ pub(crate) struct ListArguments {
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
-}
-
-/// Returns the member list of each endpoint that responds, the most advanced node's first. If none responds,
-/// returns the first endpoint's error.
-pub(in crate::commands) async fn member_lists(client: &Client) -> anyhow::Result<Vec<ListMembersResponse>> {
-    let (mut member_lists, mut first_error) = (Vec::new(), None);
-    for (_, response) in client.list_members().await {
-        match response {
-            Ok(response) => member_lists.push(response),
-            Err(error) => drop(first_error.get_or_insert(error)),
-        }
-    }
-    if member_lists.is_empty() {
-        return Err(first_error.map_or_else(|| anyhow!("the context has no endpoints"), Into::into));
-    }
-    member_lists
-        .sort_by_key(|response| std::cmp::Reverse(response.header.as_ref().map(|header| header.tree_size)));
-    Ok(member_lists)
 }
 
 pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
@@ -79,22 +59,18 @@ pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::R
                 waiting.iter().filter(|line| !printed.contains(*line)).try_for_each(console::note)?;
                 printed = waiting;
             }
-            Err(error) if may_wait && is_unavailable(&error) => {}
-            Err(error) => return Err(error),
+            Err(error) if may_wait && error.class() == Class::Unavailable => {}
+            Err(error) => return Err(error.into()),
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-fn is_unavailable(error: &anyhow::Error) -> bool {
-    failure::call(error).is_some_and(|error| error.class() == Class::Unavailable)
 }
 
 /// The proposed changes, or why they cannot be read. That must not hide the nodes, which operators need then.
 async fn pending(client: &Client, response: &ListMembersResponse) -> (Vec<Pending>, Option<String>) {
     let why = match tokio::time::timeout(PROPOSALS_TIMEOUT, Box::pin(Pending::read(client, response))).await {
         Ok(Ok(pending)) => return (pending, None),
-        Ok(Err(error)) => failure::message(&error),
+        Ok(Err(error)) => console::describe(&error),
         Err(_) => format!("no response within {PROPOSALS_TIMEOUT:?}"),
     };
     (Vec::new(), Some(format!("cannot read the proposed changes: {why}")))
@@ -193,7 +169,7 @@ fn print(response: &ListMembersResponse, listed: Vec<Row<'_>>, output: RowsForma
             "client_address": member.client_address,
             // For a listed node, this field covers only a change that is under way, not one that is proposed.
             "waits_for": if state == "proposed" { &waits_for } else { &node.waits_for },
-            "proposals": proposals.iter().map(|it| it.to_json()).collect::<Vec<_>>(),
+            "proposals": proposals,
         });
         let cells = vec![
             member.node_id.to_string(),

@@ -1,35 +1,26 @@
 //! `muniment outside request`: creates the files and the context of a bureau without a member.
 
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, ensure};
 use clap::Args;
+use muniment_admin::founders::{read_roster, read_trust};
+use muniment_admin::outside::{Request, check_never_member, self_signed};
+use muniment_admin::{Certificate, founders};
+use muniment_client::contexts::{Context, Contexts, resolve};
 use muniment_core::keys::SigningKey;
 use muniment_core::roster::Roster;
 use muniment_core::{BureauNumber, key_file, pem};
 use muniment_io::draft::{write_new, write_public};
 use muniment_io::shell::quote;
 use muniment_io::{UsageError, console, utc};
-use rcgen::{
-    CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, KeyPair, KeyUsagePurpose, SanType,
-};
 use serde_json::json;
-use x509_parser::time::ASN1Time;
 
-use super::check_never_member;
-use super::request::Request;
-use crate::certificate::Certificate;
 use crate::cli::Connection;
-use crate::commands::context::founders::{self, read_roster, read_trust};
-use crate::contexts::{self, Context, Contexts, resolve};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
-use crate::secret;
-
-/// How long before its creation a certificate is valid, for members whose clocks are behind.
-const BACKDATED: Duration = Duration::from_hours(1);
+use crate::{contexts, secret};
 
 /// Arguments of `muniment outside request`.
 #[derive(Debug, Args)]
@@ -132,18 +123,19 @@ impl Files {
     }
 
     fn create(&self, roster: &Roster, bureau: BureauNumber, days: u32) -> anyhow::Result<Request> {
-        let (ledger, seed) = (roster.founding().ledger_id(), secret::random()?);
-        let (der, key) = self_signed(bureau, days)?;
-        let request = Request::new(&der, &SigningKey::from_seed(&seed), &ledger).map_err(|it| anyhow!(it))?;
-        for (file, text) in [(&self.key, key.serialize_pem()), (&self.admission_key, key_file::encode(&seed))]
-        {
+        let ledger = roster.founding().ledger_id();
+        let seed = secret::random()?;
+        let (der, key_pem) = self_signed(bureau, days)?;
+        let request = Request::new(&der, &SigningKey::from_seed(&seed), &ledger)?;
+
+        for (file, text) in [(&self.key, key_pem), (&self.admission_key, key_file::encode(&seed))] {
             let is_new =
                 write_new(file, text.as_bytes()).with_context(|| format!("write {}", file.display()))?;
             ensure!(is_new, "{} was created meanwhile: choose another prefix with --out", file.display());
         }
         write_public(&self.certificate, pem::certificate(&der).as_bytes())?;
         // The request comes last, so that none exists whose keys a crash has lost.
-        write_public(&self.request, request.encode(&ledger)?.as_bytes())?;
+        write_public(&self.request, request.encode(&ledger).as_bytes())?;
         Ok(request)
     }
 
@@ -157,20 +149,4 @@ impl Files {
             ..Context::default()
         }
     }
-}
-
-/// A new certificate in DER, and its key. That is of type P-256, which every TLS library can use.
-pub(super) fn self_signed(bureau: BureauNumber, days: u32) -> anyhow::Result<(Vec<u8>, KeyPair)> {
-    let mut params = CertificateParams::default();
-    params.distinguished_name = DistinguishedName::new();
-    params.distinguished_name.push(DnType::CommonName, format!("Muniment bureau {bureau}"));
-    // Clients take a node of their certificate's domain for their own member. RFC 6761 reserves this one.
-    params.subject_alt_names =
-        vec![SanType::URI(format!("spiffe://outside.invalid/outside/{bureau}").try_into()?)];
-    params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-    params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
-    let now = ASN1Time::now().to_datetime();
-    (params.not_before, params.not_after) = (now - BACKDATED, now + Duration::from_hours(24) * days);
-    let key = KeyPair::generate().context("cannot generate a key")?;
-    Ok((params.self_signed(&key).context("cannot create the certificate")?.der().to_vec(), key))
 }

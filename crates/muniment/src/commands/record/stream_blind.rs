@@ -5,13 +5,14 @@
 
 use std::io::ErrorKind;
 
+use muniment_client::contexts::resolve;
 use muniment_client::{Client, Prepared};
 use muniment_core::{Blind, v1};
 use muniment_io::{UsageError, console};
 use ring::hmac;
 
 use crate::cli::Connection;
-use crate::contexts::{self, Contexts};
+use crate::contexts::Chosen;
 
 const KEY_BYTES: usize = 32;
 
@@ -43,11 +44,9 @@ pub(super) fn repeatable(
 
 /// `None` if the context names no key, and there is none beside the certificate's.
 fn stream_key(connection: &Connection) -> anyhow::Result<Option<Vec<u8>>> {
-    let file = contexts::file(connection)?;
-    let contexts = Contexts::read(&file)?;
-    let (_, context) = contexts.chosen(connection.context.as_deref(), &file)?;
+    let Chosen { file, context, .. } = Chosen::read(connection)?;
     let default = context.key.with_file_name("stream.key");
-    let path = contexts::resolve(&file, context.stream_key.as_ref().unwrap_or(&default));
+    let path = resolve(&file, context.stream_key.as_ref().unwrap_or(&default));
     let invalid =
         |why: String| UsageError(format!("cannot use the stream key {}: {why}", path.display())).into();
     match muniment_io::read_small(&path, KEY_BYTES) {

@@ -8,13 +8,20 @@ use muniment_proto::admin::v1::ListMembersResponse;
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::Proposal;
-use serde_json::{Value, json};
+use serde::Serialize;
 
-pub(super) struct Pending {
+use crate::Result;
+
+/// A proposed invitation, removal or cancellation.
+#[derive(Serialize)]
+pub struct Pending {
     /// The node that would join or leave.
-    pub(super) node_id: u64,
+    #[serde(skip)]
+    pub node_id: u64,
     /// The invitation; `None` for a removal or a cancellation.
-    pub(super) invitation: Option<Invitation>,
+    #[serde(skip)]
+    pub invitation: Option<Invitation>,
+    change: &'static str,
     leaf: u64,
     approvals: usize,
     needed: u32,
@@ -22,7 +29,7 @@ pub(super) struct Pending {
 
 impl Pending {
     /// The changes that had not taken effect when `listed` was made, and still can. Needs no quorum.
-    pub(super) async fn read(client: &Client, listed: &ListMembersResponse) -> anyhow::Result<Vec<Self>> {
+    pub async fn read(client: &Client, listed: &ListMembersResponse) -> Result<Vec<Self>> {
         let freshness = Freshness::StaleOk { max_lag: None };
         let known = client.proposals(freshness).await?;
         let size = listed.header.as_ref().map_or(0, |header| header.tree_size);
@@ -30,43 +37,43 @@ impl Pending {
         if !known.proposals.iter().any(is_open) {
             return Ok(Vec::new());
         }
-        let (mut pending, mut taken) = (Vec::new(), Vec::new());
+
+        let mut pending = Vec::new();
+        let mut taken = Vec::new();
         for proposal in &known.proposals {
             let Some(leaf) = proposal.approvals.first().map(|first| first.leaf_index) else { continue };
             let record = client.get(RecordName::Leaf(LeafIndex(leaf)), freshness).await?.record;
-            let Some((node_id, invitation)) = record.and_then(|it| change(&it.body?)) else { continue };
+            let Some((node_id, invitation)) = record.and_then(|record| change(&record.body?)) else {
+                continue;
+            };
+
             if is_open(proposal) {
-                let (approvals, needed) = (proposal.approvals.len(), known.needed);
-                pending.push(Self { node_id, invitation, leaf, approvals, needed });
+                let change = if invitation.is_some() { "invitation" } else { "removal" };
+                let approvals = proposal.approvals.len();
+                pending.push(Self { node_id, invitation, change, leaf, approvals, needed: known.needed });
             } else {
                 taken.push(node_id);
             }
         }
+
         let is_listed = |id: u64| {
             listed.nodes.iter().filter_map(|node| node.member.as_ref()).any(|member| member.node_id == id)
         };
-        pending.retain(|it| match &it.invitation {
+        pending.retain(|Self { node_id, invitation, .. }| match invitation {
             Some(invitation) => {
-                let is_free = !is_listed(it.node_id) && !taken.contains(&it.node_id);
+                let is_free = !is_listed(*node_id) && !taken.contains(node_id);
                 is_free && invitation.replaces().is_none_or(|old| is_listed(old.0))
             }
-            None => is_listed(it.node_id),
+            None => is_listed(*node_id),
         });
         Ok(pending)
     }
 
     /// What the change waits for.
-    pub(super) fn waits_for(&self) -> String {
-        let Self { leaf, approvals, needed, .. } = self;
-        format!("its {} has {approvals} of {needed} approvals: see proposal {leaf}", self.name())
-    }
-
-    pub(super) fn to_json(&self) -> Value {
-        json!({"leaf": self.leaf, "change": self.name(), "approvals": self.approvals, "needed": self.needed})
-    }
-
-    const fn name(&self) -> &'static str {
-        if self.invitation.is_some() { "invitation" } else { "removal" }
+    #[must_use]
+    pub fn waits_for(&self) -> String {
+        let Self { change, leaf, approvals, needed, .. } = self;
+        format!("its {change} has {approvals} of {needed} approvals: see proposal {leaf}")
     }
 }
 

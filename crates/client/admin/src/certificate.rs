@@ -1,4 +1,4 @@
-//! The fields of a client certificate that the command line needs.
+//! The fields of a client certificate that administration needs.
 
 use std::path::Path;
 
@@ -8,24 +8,66 @@ use muniment_io::pem;
 use x509_parser::extensions::GeneralName;
 use x509_parser::time::ASN1Time;
 
+/// What a certificate's holder may do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// A member, a replica or a backup job.
+    Node,
+    /// An administrator, who casts the bureau's votes.
+    Admin,
+    /// A service with all of the bureau's rights to read and write.
+    Client,
+    /// A bureau without a member.
+    Outside,
+    /// A service behind which staff sign in: `console`, `clerk` or `reader`.
+    Staff,
+    /// A service with one automatic job: `reporter`, `checker` or `stamper`.
+    SingleJob,
+    /// Members refuse it.
+    Unknown,
+}
+
+impl Role {
+    fn of(name: &str) -> Self {
+        match name {
+            "node" => Self::Node,
+            "admin" => Self::Admin,
+            "client" => Self::Client,
+            "outside" => Self::Outside,
+            "console" | "clerk" | "reader" => Self::Staff,
+            "reporter" | "checker" | "stamper" => Self::SingleJob,
+            _ => Self::Unknown,
+        }
+    }
+}
+
 /// The first certificate of a PEM file.
-pub(crate) struct Certificate {
+pub struct Certificate {
     /// SHA-256 of its DER form.
-    pub(crate) fingerprint: Hash,
+    pub fingerprint: Hash,
     /// SHA-256 of its `SubjectPublicKeyInfo`.
-    pub(crate) key: Hash,
-    /// The role and the name in its SPIFFE name.
-    pub(crate) role: String,
-    pub(crate) name: String,
+    pub key: Hash,
+    /// The role in its SPIFFE name, as it is spelled there.
+    pub role_name: String,
+    /// The holder's name, which follows the role.
+    pub name: String,
     /// The trust domain in its SPIFFE name, which identifies its bureau.
-    pub(crate) trust_domain: String,
+    pub trust_domain: String,
     /// The bureau that it names, if it is an outside certificate.
-    pub(crate) outside: Option<BureauNumber>,
-    pub(crate) valid: v1::Period,
+    pub outside: Option<BureauNumber>,
+    /// When it is valid.
+    pub valid: v1::Period,
 }
 
 impl Certificate {
-    pub(crate) fn read(file: &Path) -> Result<Self, UsageError> {
+    /// What its holder may do.
+    #[must_use]
+    pub fn role(&self) -> Role {
+        Role::of(&self.role_name)
+    }
+
+    /// Reads the first certificate of a PEM file.
+    pub fn read(file: &Path) -> Result<Self, UsageError> {
         let invalid = |reason: String| UsageError(format!("{}: {reason}", file.display()));
         Self::parse(&pem::certificates(file).map_err(invalid)?[0]).map_err(invalid)
     }
@@ -33,6 +75,7 @@ impl Certificate {
     pub(crate) fn parse(der: &[u8]) -> Result<Self, String> {
         let (_, parsed) = x509_parser::parse_x509_certificate(der)
             .map_err(|error| format!("cannot parse the certificate: {error}"))?;
+
         let names = parsed.subject_alternative_name().ok().flatten();
         let id = names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
             GeneralName::URI(uri) => uri.strip_prefix("spiffe://")?.split_once('/'),
@@ -43,16 +86,18 @@ impl Certificate {
         let outside = path
             .strip_prefix("outside/")
             .and_then(|name| name.parse().ok().map(BureauNumber).filter(|bureau| bureau.to_string() == name));
+
         let millis = |time: ASN1Time| u64::try_from(time.timestamp()).unwrap_or(0) * 1_000;
         let validity = parsed.validity();
         // X.509 includes the last second. One more millisecond would exceed the year 9999 ("no expiry").
         let valid =
             v1::Period { from_ms: millis(validity.not_before), to_ms: millis(validity.not_after) + 999 };
+
         let (role, name) = path.split_once('/').unwrap_or((path, ""));
         Ok(Self {
             fingerprint: Suite::Sha256.hash(&[der]),
             key: Suite::Sha256.hash(&[parsed.public_key().raw]),
-            role: role.to_owned(),
+            role_name: role.to_owned(),
             name: name.to_owned(),
             trust_domain: trust_domain.to_owned(),
             outside,

@@ -5,18 +5,22 @@ use std::path::Path;
 use muniment_io::pem;
 
 use super::{Bureau, members};
-use crate::commands::context::founders::save_authority;
-use crate::contexts::{Context, ContextAuthority, resolve};
+use crate::Result;
+use crate::founders::save_authority;
+use muniment_client::contexts::{Context, ContextAuthority, resolve};
 
 /// Drops the CAs of bureaus that have left, and replaces those that a bureau has given up. With `adds`, also
 /// adds those of the members that the context lacks.
-pub(super) fn update(bureau: &Bureau<'_>, context: &mut Context, adds: bool) -> anyhow::Result<()> {
-    let Bureau { file, roster, own } = bureau;
+pub(super) fn update(bureau: &Bureau<'_>, context: &mut Context, adds: bool) -> Result<()> {
+    let Bureau { job, roster, own } = bureau;
+    let file = job.file;
     let domain = |known: &ContextAuthority| {
         known.trust_domain.clone().unwrap_or_else(|| own.contact.trust_domain.clone())
     };
+
     let authorities = &mut context.authorities;
     authorities.retain(|known| members(roster).any(|node| node.contact.trust_domain == domain(known)));
+
     for contact in members(roster).map(|node| &node.contact) {
         match authorities.iter_mut().find(|known| domain(known) == contact.trust_domain) {
             Some(known) if has_only_key_of(&resolve(file, &known.ca), &contact.ca_certificate) => {}

@@ -7,7 +7,6 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use anyhow::Context as _;
 use muniment_core::contact::is_address;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::members::MemberList;
@@ -16,8 +15,10 @@ use muniment_core::{BureauNumber, NodeId};
 use muniment_io::draft::write_public;
 use muniment_io::read_small_text;
 use muniment_proto::admin::v1::Member;
+use muniment_reader::OnFile as _;
 
 use super::members;
+use crate::Result;
 
 /// Each line has a node ID and an address. A node's last line is its current address.
 const FILE: &str = "addresses";
@@ -33,12 +34,13 @@ pub(super) struct Addresses<'a> {
 
 impl<'a> Addresses<'a> {
     /// Reads the file in `dir`, if there is one.
-    pub(super) fn read(dir: &Path, roster: &'a Roster, own: &'a NodeEntry) -> anyhow::Result<Self> {
+    pub(super) fn read(dir: &Path, roster: &'a Roster, own: &'a NodeEntry) -> Result<Self> {
         let file = dir.join(FILE);
         let text = match read_small_text(&file) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
-            read => read.with_context(|| format!("read {}", file.display()))?,
+            read => read.on_file(format_args!("read {}", file.display()))?,
         };
+
         let parse = |line: &str| {
             let (node, address) = line.split_once(' ').filter(|(_, address)| is_address(address))?;
             Some((NodeId(node.parse().ok()?), address.to_owned()))
@@ -48,9 +50,10 @@ impl<'a> Addresses<'a> {
     }
 
     /// Writes the file if a node has moved.
-    pub(super) fn write(&self) -> anyhow::Result<()> {
+    pub(super) fn write(&self) -> Result<()> {
         let Some(dir) = self.file.parent().filter(|_| self.is_changed) else { return Ok(()) };
-        fs::create_dir_all(dir).with_context(|| format!("create {}", dir.display()))?;
+        fs::create_dir_all(dir).on_file(format_args!("create {}", dir.display()))?;
+
         let lines: Vec<String> =
             self.later.iter().map(|(node, address)| format!("{node} {address}\n")).collect();
         Ok(write_public(&self.file, lines.concat().as_bytes())?)
@@ -87,14 +90,21 @@ impl<'a> Addresses<'a> {
         if !self.roster.lists().iter().any(is_covered) {
             return None;
         }
+
         // Another bureau chooses its own address, and must not be able to become the first endpoint that way.
         let own_address = self.current(self.own);
         let own = endpoints.iter().filter(|endpoint| !self.is_foreign(endpoint));
-        let own = own.map(|it| if self.has_had(self.own.number, it) { own_address } else { it.as_str() });
+        let own =
+            own.map(
+                |endpoint| {
+                    if self.has_had(self.own.number, endpoint) { own_address } else { endpoint.as_str() }
+                },
+            );
         let mut own: Vec<&str> = own.collect();
         if own.is_empty() {
             own.push(own_address);
         }
+
         let mut others: Vec<_> = members(self.roster).filter(|node| node.number != self.own.number).collect();
         others.sort_by_key(|node| position(node.number).unwrap_or(usize::MAX));
         Some(distinct(own.into_iter().chain(others.into_iter().map(|node| self.current(node)))))

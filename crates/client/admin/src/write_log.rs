@@ -3,9 +3,8 @@
 use std::io::{self, BufRead, Read as _};
 use std::ops::RangeInclusive;
 
+use data_encoding::HEXLOWER_PERMISSIVE;
 use muniment_core::{BureauNumber, Hash};
-
-use crate::commands::record::hex;
 
 /// The lines' log target.
 const TARGET: &str = "muniment_service::write_log";
@@ -14,19 +13,24 @@ const LINE_BYTES_MAX: u64 = 1 << 20;
 
 /// Sets of leaves, as sorted ranges that do not touch.
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct Leaves(Vec<RangeInclusive<u64>>);
+pub struct Leaves(Vec<RangeInclusive<u64>>);
 
 impl Leaves {
-    pub(super) fn contains(&self, leaf: u64) -> bool {
-        self.0.get(self.0.partition_point(|it| *it.end() < leaf)).is_some_and(|it| it.contains(&leaf))
+    /// Whether a range has the leaf.
+    #[must_use]
+    pub fn contains(&self, leaf: u64) -> bool {
+        let position = self.0.partition_point(|range| *range.end() < leaf);
+        self.0.get(position).is_some_and(|range| range.contains(&leaf))
     }
 
-    pub(super) fn first(&self) -> Option<u64> {
-        self.0.first().map(|it| *it.start())
+    /// The lowest leaf.
+    #[must_use]
+    pub fn first(&self) -> Option<u64> {
+        self.0.first().map(|range| *range.start())
     }
 
     fn merge(&mut self) {
-        self.0.sort_unstable_by_key(|it| *it.start());
+        self.0.sort_unstable_by_key(|range| *range.start());
         self.0.dedup_by(|next, last| {
             let touches = *next.start() <= last.end().saturating_add(1);
             if touches {
@@ -39,21 +43,19 @@ impl Leaves {
 
 /// What some logs say about one bureau's leaves.
 #[derive(Debug, Default)]
-pub(super) struct Logged {
+pub struct Logged {
     /// Written with the key that is looked for, or forwarded with it.
-    pub(super) with_key: Leaves,
+    pub with_key: Leaves,
     /// Written with any known key.
-    pub(super) with_any: Leaves,
+    pub with_any: Leaves,
 }
 
 impl Logged {
     /// Returns whether the log names any writer of the bureau.
-    pub(super) fn read(
-        &mut self,
-        mut log: impl BufRead,
-        (bureau, key): (BureauNumber, Hash),
-    ) -> io::Result<bool> {
-        let (mut line, before) = (Vec::new(), self.with_any.0.len());
+    pub fn read(&mut self, mut log: impl BufRead, (bureau, key): (BureauNumber, Hash)) -> io::Result<bool> {
+        let before = self.with_any.0.len();
+
+        let mut line = Vec::new();
         while log.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line)? > 0 {
             // A line without its end may have lost digits.
             let text = without_colours(&String::from_utf8_lossy(&line));
@@ -64,6 +66,7 @@ impl Logged {
             }
             line.clear();
         }
+
         let has_lines = self.with_any.0.len() > before;
         self.with_key.merge();
         self.with_any.merge();
@@ -75,7 +78,11 @@ impl Logged {
 fn without_colours(line: &str) -> String {
     let line = line.replace("\\u001b", "\x1b");
     let mut parts = line.split('\x1b');
-    parts.next().into_iter().chain(parts.map(|it| it.split_once('m').map_or(it, |(_, rest)| rest))).collect()
+    parts
+        .next()
+        .into_iter()
+        .chain(parts.map(|part| part.split_once('m').map_or(part, |(_, rest)| rest)))
+        .collect()
 }
 
 /// The caller's key, the replica's, and the leaves.
@@ -87,19 +94,26 @@ fn parse(line: &str, bureau: BureauNumber) -> Option<Line> {
         return None;
     }
     // A warning can quote what a caller chose.
-    line.find(TARGET)
-        .filter(|_| line.find("INFO").is_some_and(|at| line.find("WARN").is_none_or(|it| at < it)))?;
+    let is_info = line.find("INFO").is_some_and(|info| line.find("WARN").is_none_or(|warn| info < warn));
+    if !line.contains(TARGET) || !is_info {
+        return None;
+    }
+
     // A caller's name has a slash, so it is never taken for a field's.
-    let words = line.split(|it: char| !it.is_ascii_alphanumeric() && !"_-,./".contains(it));
+    let words =
+        line.split(|character: char| !character.is_ascii_alphanumeric() && !"_-,./".contains(character));
     let words: Vec<&str> = words.map(|word| word.trim_matches(',')).filter(|word| !word.is_empty()).collect();
     let field = |name: &str| words.windows(2).rfind(|pair| pair[0] == name).map(|pair| pair[1]);
+
     field("bureau")?.parse::<u32>().ok().filter(|number| bureau.0 == *number)?;
+
     let range = |text: &str| {
         let (first, last) = text.split_once('-').unwrap_or((text, text));
         Some(first.parse().ok()?..=last.parse().ok()?).filter(|range| !range.is_empty())
     };
     let leaves = field("leaves")?.split(',').map(range).collect::<Option<_>>()?;
-    Some((["key", "replica_key"].map(|name| field(name).and_then(hex).map(Hash)), leaves))
+    let key = |name| Some(Hash(HEXLOWER_PERMISSIVE.decode(field(name)?.as_bytes()).ok()?.try_into().ok()?));
+    Some((["key", "replica_key"].map(key), leaves))
 }
 
 #[cfg(test)]
@@ -154,7 +168,7 @@ mod tests {
             format!("bureau=2 key={KEY} leaves=4"),
             format!("bureau=1 key={KEY} leaves=5"),
         ];
-        let logged = read(lines.map(|it| line(&it)).concat().trim_end());
+        let logged = read(lines.map(|fields| line(&fields)).concat().trim_end());
         assert_eq!((logged.with_key, logged.with_any), (Leaves(vec![2..=2]), Leaves(vec![1..=2])));
     }
 

@@ -1,11 +1,10 @@
-//! `muniment context set --founding`: the members' addresses and CAs, from the founding file or a roster.
+//! Gives a context the members' addresses and CAs, from the founding file or a roster.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use muniment_core::BureauNumber;
 use muniment_core::contact::Contact;
 use muniment_core::invitation::NodeEntry;
@@ -15,11 +14,13 @@ use muniment_core::trust::TrustFile;
 use muniment_io::UsageError;
 use muniment_io::draft::write_public;
 
+use crate::Result;
 use crate::certificate::Certificate;
-use crate::contexts::{Context, ContextAuthority, resolve};
+use muniment_client::contexts::{Context, ContextAuthority, resolve};
+use muniment_reader::OnFile as _;
 
 /// As [`add_members`], for a roster file that the context's trust file must vouch for.
-pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> anyhow::Result<()> {
+pub fn add(context: &mut Context, file: &Path, roster_file: &Path) -> Result<()> {
     let roster = read_roster(roster_file)?;
     let trust_file = resolve(file, &context.trust);
     check(&roster, roster_file, &read_trust(&trust_file)?, &trust_file)?;
@@ -27,7 +28,7 @@ pub(super) fn add(context: &mut Context, file: &Path, roster_file: &Path) -> any
 }
 
 /// Checks that a roster and a trust file are of one ledger. The paths are for the error.
-pub(in crate::commands) fn check(
+pub fn check(
     roster: &Roster,
     roster_file: &Path,
     trust: &TrustFile,
@@ -49,25 +50,25 @@ pub(in crate::commands) fn check(
 /// Adds the members that a context lacks, and drops those that have left. `file` is the contexts file.
 ///
 /// Existing endpoints are kept and assumed to be the bureau's own member's, often at an internal address.
-pub(in crate::commands) fn add_members(
-    context: &mut Context,
-    file: &Path,
-    roster: &Roster,
-) -> anyhow::Result<()> {
+pub fn add_members(context: &mut Context, file: &Path, roster: &Roster) -> Result<()> {
     let Certificate { trust_domain: own_domain, outside, .. } =
         Certificate::read(&resolve(file, &context.certificate))?;
     let nodes = |standings: &[Standing]| -> Vec<&NodeEntry> {
         roster
             .nodes()
-            .filter(|node| roster.standing(node.node_id).is_some_and(|it| standings.contains(&it)))
+            .filter(|node| {
+                roster.standing(node.node_id).is_some_and(|standing| standings.contains(&standing))
+            })
             .collect()
     };
+
     let mut members = nodes(&[Standing::Member]);
     let is_own = |node: &&NodeEntry| outside.is_none() && node.contact.trust_domain == own_domain;
     if !members.iter().any(is_own) {
         members.extend(nodes(&[Standing::Invited]).into_iter().find(is_own));
     }
     let own = members.iter().copied().find(is_own);
+
     let Some(bureau) = outside.or(own.map(|own| own.number)) else {
         let remedy = "use a certificate issued by your bureau";
         return Err(UsageError(format!(
@@ -89,12 +90,14 @@ pub(in crate::commands) fn add_members(
             context.authorities.retain(|known| domain(known) != gone.contact.trust_domain);
         }
     }
+
     if let Some(own) = own
         && lacks_own
         && !context.endpoints.contains(&own.contact.client_address)
     {
         context.endpoints.insert(0, own.contact.client_address.clone());
     }
+
     for NodeEntry { number, contact, .. } in &members {
         if own.is_none_or(|own| own.number != *number) && !context.endpoints.contains(&contact.client_address)
         {
@@ -125,26 +128,25 @@ fn spread(endpoints: &mut Vec<String>, members: &[&NodeEntry], bureau: BureauNum
 }
 
 /// The directory for a ledger's CAs and addresses, relative to the contexts file.
-pub(in crate::commands) fn ledger_dir(roster: &Roster) -> PathBuf {
+pub(crate) fn ledger_dir(roster: &Roster) -> PathBuf {
     Path::new("authorities").join(roster.founding().ledger_id().to_string())
 }
 
 /// Saves a bureau's CA for the contexts file `file`.
-pub(in crate::commands) fn save_authority(
-    file: &Path,
-    roster: &Roster,
-    contact: &Contact,
-) -> anyhow::Result<ContextAuthority> {
+pub(crate) fn save_authority(file: &Path, roster: &Roster, contact: &Contact) -> Result<ContextAuthority> {
     let dir = ledger_dir(roster);
-    let (ca, dir) = (dir.join(format!("{}.pem", contact.trust_domain)), resolve(file, &dir));
-    fs::create_dir_all(&dir).with_context(|| format!("create {}", dir.display()))?;
+    let ca = dir.join(format!("{}.pem", contact.trust_domain));
+
+    let dir = resolve(file, &dir);
+    fs::create_dir_all(&dir).on_file(format_args!("create {}", dir.display()))?;
     write_public(&resolve(file, &ca), pem::certificate(&contact.ca_certificate).as_bytes())?;
+
     Ok(ContextAuthority { trust_domain: Some(contact.trust_domain.clone()), ca })
 }
 
 /// Refuses a roster that gives two bureaus one trust domain. The rules allow no such invitation, but a joined
 /// bureau can put another signed join request into a roster, to get its CA trusted for the other bureau.
-pub(in crate::commands) fn check_trust_domains(roster: &Roster) -> Result<(), UsageError> {
+pub(crate) fn check_trust_domains(roster: &Roster) -> Result<(), UsageError> {
     let mut owners = BTreeMap::new();
     for node in roster.nodes() {
         let domain = &node.contact.trust_domain;
@@ -159,11 +161,13 @@ pub(in crate::commands) fn check_trust_domains(roster: &Roster) -> Result<(), Us
     Ok(())
 }
 
-pub(in crate::commands) fn read_roster(file: &Path) -> Result<Roster, UsageError> {
+/// Reads a founding file or a roster.
+pub fn read_roster(file: &Path) -> Result<Roster, UsageError> {
     read(file, Roster::decode)
 }
 
-pub(in crate::commands) fn read_trust(file: &Path) -> Result<TrustFile, UsageError> {
+/// Reads a trust file.
+pub fn read_trust(file: &Path) -> Result<TrustFile, UsageError> {
     read(file, TrustFile::from_json)
 }
 
