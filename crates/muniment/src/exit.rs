@@ -106,6 +106,7 @@ fn class_of_library(error: &anyhow::Error) -> Option<Class> {
     let classes = [
         cause(error).map(muniment_admin::Error::class),
         cause(error).map(ImportError::class),
+        cause(error).map(muniment_audit::Error::class),
         cause(error).map(muniment_bridge::BridgeError::class),
         cause(error).map(muniment_sharing::Error::class),
         cause(error).map(muniment_findings::RequestError::class),

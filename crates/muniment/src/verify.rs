@@ -1,6 +1,6 @@
 //! `muniment verify`: checks a receipt, a saved answer or a package offline.
 
-pub(crate) mod answer;
+mod answer;
 mod basis;
 pub(crate) mod package;
 pub(crate) mod trusted;
@@ -106,13 +106,6 @@ fn open(path: &Path, trust: &Path) -> anyhow::Result<(Trusted, Opened)> {
     let bytes = cleaned(start, RECEIPT_BYTES_MAX);
     let bytes = mailed::without_foreign_signatures(&bytes, &trusted.file).unwrap_or(bytes);
     Ok((trusted, Opened::Receipt(bytes)))
-}
-
-/// Reads a file, removing what mail programs and editors add. If it exceeds `bytes_max`, returns its first
-/// `bytes_max + 1` bytes unchanged, so that the decoder refuses it.
-pub(crate) fn read_cleaned(path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
-    let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
-    Ok(cleaned(bounded(file, path, bytes_max)?, bytes_max))
 }
 
 /// Reads at most one byte more than `bytes_max`.

@@ -146,7 +146,7 @@ impl Audits {
         })
     }
 
-    fn read(&self, file: &[u8]) -> anyhow::Result<Saved> {
+    fn read(&self, file: &[u8]) -> muniment_audit::Result<Saved> {
         let objects = StateDir::new(Arc::new(FileDisk), self.work_dir.path(), StateOptions::new(SPILL_BYTES));
         format::read(Cursor::new(file), &self.roster, &objects)
     }

@@ -1,17 +1,26 @@
 //! `muniment audit run`: recomputes a whole ledger from a data directory or over the network.
 
-mod auditor;
-mod directory;
-mod network;
-mod report;
+use std::cell::OnceCell;
+use std::path::{Path, PathBuf};
 
-use std::path::PathBuf;
-
+use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use muniment_audit::network::{self, Ending};
+use muniment_audit::{Options, Outcome, Report, Runs, StateFile, directory};
+use muniment_client::Client;
+use muniment_core::UnixMillis;
+use muniment_io::{UsageError, console};
+use muniment_reader::words::time;
+use tokio::signal::unix::{SignalKind, signal};
 
-pub(super) use self::directory::run as of_directory;
-pub(super) use self::network::run as of_network;
+use super::listing::print_json;
+use super::stale;
+use crate::exit::Exit;
 use crate::options::OutputFormat;
+
+/// Without a terminal, a progress line is printed each time this many leaves have been audited.
+const PROGRESS_LEAVES: u64 = 1_000_000;
 
 /// Commands of `muniment audit`.
 #[derive(Debug, Subcommand)]
@@ -56,4 +65,135 @@ pub(crate) struct AuditArguments {
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
+}
+
+impl AuditArguments {
+    fn options<'a>(&'a self, on_progress: &'a dyn Fn(u64, u64)) -> Options<'a> {
+        Options {
+            checkpoints: &self.checkpoints,
+            answers: &self.answers,
+            work_dir: self.work_dir.as_deref(),
+            spill_bytes: self.spill_bytes,
+            build: env!("MUNIMENT_BUILD_VERSION"),
+            on_progress,
+        }
+    }
+}
+
+pub(super) fn of_directory(dir: &Path, arguments: &AuditArguments) -> anyhow::Result<Exit> {
+    let founding = arguments.founding.as_deref().context("--dir needs --founding")?;
+    let report = directory::run(dir, founding, arguments.options(&progress_bar()))?;
+    print(&report, arguments.output)
+}
+
+pub(super) async fn of_network(client: &Client, arguments: &AuditArguments) -> anyhow::Result<Exit> {
+    if arguments.state.is_some() && stale::is_allowed() {
+        let reason = "a node that lags would look like a ledger that lost leaves";
+        return Err(UsageError(format!("--state cannot be used with --stale: {reason}")).into());
+    }
+    let state = arguments.state.as_deref().map(StateFile::open).transpose()?;
+
+    let on_progress = progress_bar();
+    let source = network::Source { client, freshness: stale::freshness() };
+    let options = arguments.options(&on_progress);
+    let ending = Box::pin(source.run(options, state.as_ref(), arguments.save_every, stop_signal()?)).await?;
+    drop(on_progress);
+
+    let (report, is_saved) = match ending {
+        Ending::Finished(report, is_saved) => (report, is_saved),
+        Ending::Interrupted(saved_at) => {
+            if let Some(leaf) = saved_at {
+                console::note(format_args!("interrupted: the next run continues at leaf {leaf}"))?;
+            }
+            return Ok(Exit::Interrupted);
+        }
+    };
+
+    let exit = print(&report, arguments.output)?;
+    match is_saved {
+        // A full disk must not hide a deviation.
+        Err(error) if exit == Exit::Tampered => {
+            console::note(format_args!("muniment: {}", console::describe(&error)))?
+        }
+        Err(error) => return Err(error.into()),
+        Ok(false) if state.is_some() => {
+            console::note("the state was not saved, because the audit is incomplete")?
+        }
+        Ok(_) => {}
+    }
+    Ok(exit)
+}
+
+fn stop_signal() -> std::io::Result<impl Future<Output = ()>> {
+    let mut interrupted = signal(SignalKind::interrupt())?;
+    let mut terminated = signal(SignalKind::terminate())?;
+
+    Ok(async move {
+        tokio::select! {
+            _ = interrupted.recv() => {}
+            _ = terminated.recv() => {}
+        }
+    })
+}
+
+/// A callback that draws the progress. Dropping it clears the bar.
+fn progress_bar() -> impl Fn(u64, u64) {
+    let bar = OnceCell::<ProgressBar>::new();
+
+    move |done, total| match bar.get() {
+        Some(bar) => {
+            bar.inc(1);
+            if bar.is_hidden() && done.is_multiple_of(PROGRESS_LEAVES) {
+                console::note(format_args!("audited {done} of {total} leaves")).ok();
+            }
+        }
+        None => {
+            let style = ProgressStyle::with_template("auditing {wide_bar} {pos} of {len} leaves, {eta} left");
+            let new =
+                ProgressBar::new(total).with_style(style.expect("a valid template")).with_position(done);
+            bar.get_or_init(|| new.with_finish(ProgressFinish::AndClear)).reset_eta();
+        }
+    }
+}
+
+fn print(report: &Report, output: OutputFormat) -> anyhow::Result<Exit> {
+    match output {
+        OutputFormat::Json => print_json(report)?,
+        OutputFormat::Table => print_table(report)?,
+    }
+
+    Ok(match report.outcome {
+        Outcome::NoDeviation => Exit::Ok,
+        Outcome::Incomplete => Exit::Undecidable,
+        Outcome::Deviation => Exit::Tampered,
+    })
+}
+
+fn print_table(report: &Report) -> std::io::Result<()> {
+    let Report { leaves, cosigned, checkpoints, verdicts, answers, deviation_count, .. } = report;
+    let mut lines = vec![
+        ("leaves", format!("{leaves} hashed, {cosigned} of them cosigned")),
+        ("checkpoints", format!("{checkpoints} verified")),
+        ("verdicts", format!("{verdicts} recomputed")),
+    ];
+    lines.extend(report.admissions.map(|count| ("admissions", format!("{count} verified"))));
+    lines.extend((*answers > 0).then(|| ("answers", format!("{answers} recomputed"))));
+    lines.extend(report.earlier_runs.iter().map(|runs| ("earlier runs", runs_in_words(runs))));
+    lines.extend(report.not_recomputed.iter().map(|what| ("not recomputed", what.clone())));
+    lines.extend(report.deviations.iter().map(|what| ("DEVIATION", what.clone())));
+
+    lines.iter().try_for_each(|(name, value)| console::result(format_args!("{name:<15} {value}")))?;
+    match deviation_count {
+        0 | 1 => console::result(report.outcome.name()),
+        _ => console::result(format_args!("{deviation_count} deviations")),
+    }
+}
+
+fn runs_in_words(runs: &Runs) -> String {
+    let Runs { first_leaf, last_leaf, build, .. } = runs;
+    let first = time(UnixMillis(runs.first_saved_at_ms));
+    let last = time(UnixMillis(runs.last_saved_at_ms));
+    let when = if first == last { format!("at {last}") } else { format!("from {first} to {last}") };
+
+    format!("leaves {first_leaf} to {last_leaf}, {when}, by muniment {build}; not read again")
 }

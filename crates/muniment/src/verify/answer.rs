@@ -1,12 +1,8 @@
 //! `muniment verify` of a saved answer.
 
-use std::fs::File;
-use std::path::Path;
-
-use anyhow::Context as _;
 use muniment_client::LedgerRecord;
 use muniment_core::answer::file::{FileVerifier, TITLE_START};
-use muniment_core::answer::{AnswerFailure, AnswerLeaf, AnswerVerifier};
+use muniment_core::answer::{AnswerFailure, AnswerVerifier};
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::trust::TrustFile;
@@ -39,19 +35,6 @@ pub(super) fn is_answer(start: &[u8]) -> bool {
     let text = &start[start.iter().position(|byte| !is_blank(byte)).unwrap_or(start.len())..];
     let title = TITLE_START.as_bytes();
     text.starts_with(title) || start.len() > RECEIPT_BYTES_MAX && title.starts_with(text)
-}
-
-/// Verifies a saved answer, and visits its records. They count only if the result is `Ok(Ok(_))`.
-pub(crate) fn read(
-    path: &Path,
-    trust: &TrustFile,
-    visit: impl FnMut(AnswerLeaf, TreeSize) -> anyhow::Result<()>,
-) -> anyhow::Result<Result<AnswerVerifier, AnswerFailure>> {
-    let file = File::open(path).with_context(|| format!("open {}", path.display()))?;
-    let mut verifier = FileVerifier::new(trust);
-    let read =
-        read_answer_lines(file, &mut verifier, visit).with_context(|| format!("read {}", path.display()))?;
-    Ok(read.and_then(|()| verifier.finish()))
 }
 
 #[derive(Serialize)]

@@ -5,7 +5,6 @@ mod tests;
 
 use std::io::{self, BufRead as _, BufReader, Read, Seek, SeekFrom, Write};
 
-use anyhow::{Context as _, ensure};
 use muniment_core::members::MemberList;
 use muniment_core::roster::Roster;
 use muniment_core::tree::Frontier;
@@ -15,7 +14,7 @@ use muniment_state_machine::replay::{Replay, Upcoming};
 use ring::digest::{Context, SHA256, SHA256_OUTPUT_LEN};
 use serde::{Deserialize, Serialize};
 
-use crate::{Progress, Saved};
+use crate::{Error, Progress, Result, Saved};
 
 const TITLE: &[u8] = b"muniment/v1/audit-state\n";
 
@@ -28,16 +27,13 @@ struct Header {
 }
 
 /// Writes the parts of a [`Saved`].
-///
-/// # Errors
-/// If `file` or the replay's object store fails.
 pub fn write(
     mut file: impl Write,
     roster: &Roster,
     tree: &Frontier,
     replay: &Replay,
     progress: &Progress,
-) -> anyhow::Result<()> {
+) -> Result<()> {
     let upcoming = replay.upcoming();
     let header = Header {
         peaks: tree.peaks().iter().map(|peak| peak.0).collect(),
@@ -49,11 +45,11 @@ pub fn write(
     let mut checksum = Context::new(&SHA256);
     let mut write = |bytes: &[u8]| {
         checksum.update(bytes);
-        anyhow::Ok(file.write_all(bytes)?)
+        Result::<()>::Ok(file.write_all(bytes)?)
     };
 
     write(TITLE)?;
-    write(&serde_json::to_vec(&header)?)?;
+    write(&serde_json::to_vec(&header).map_err(Error::failed)?)?;
     write(b"\n")?;
     replay.view().dump(&roster.founding().ledger_id(), &mut write)?;
 
@@ -61,33 +57,37 @@ pub fn write(
 }
 
 /// Checks the checksum, and only then decodes the file. A large state moves to a new store in `objects`.
-///
-/// # Errors
-/// If it is damaged or from a later release, or with a [`RestoreError`](muniment_state_machine::RestoreError).
-pub fn read(mut file: impl Read + Seek, roster: &Roster, objects: &StateDir) -> anyhow::Result<Saved> {
+pub fn read(mut file: impl Read + Seek, roster: &Roster, objects: &StateDir) -> Result<Saved> {
     let length = file.seek(SeekFrom::End(0))?.saturating_sub(SHA256_OUTPUT_LEN as u64);
     file.rewind()?;
-    ensure!(has_checksum_after(&mut file, length)?, "it is damaged");
+    if !has_checksum_after(&mut file, length)? {
+        return Err(Error::failed("it is damaged"));
+    }
 
     file.rewind()?;
     let mut content = BufReader::new(file.take(length));
-    let mut next_line = || content.by_ref().split(b'\n').next().context("it is truncated");
-    ensure!(next_line()?? == TITLE.trim_ascii_end(), "it needs a newer release");
-    let header: Header = serde_json::from_slice(&next_line()??)?;
+    let mut next_line =
+        || content.by_ref().split(b'\n').next().ok_or_else(|| Error::failed("it is truncated"));
+    if next_line()?? != TITLE.trim_ascii_end() {
+        return Err(Error::failed("it needs a newer release"));
+    }
+    let header: Header = serde_json::from_slice(&next_line()??).map_err(Error::failed)?;
 
     let ledger = objects.restore(roster.founding(), Some(content))?;
     let size = ledger.state().head().size;
-    ensure!(header.progress.is_possible_at(size), "its runs or its count of deviations are impossible");
+    if !header.progress.is_possible_at(size) {
+        return Err(Error::failed("its runs or its count of deviations are impossible"));
+    }
 
     let peaks = header.peaks.into_iter().map(Hash).collect();
     let tree = Frontier::from_peaks(roster.founding().suite, Tree::Ledger, size, peaks);
 
     let upcoming = Upcoming {
-        members: header.next_members.as_deref().map(MemberList::decode).transpose()?,
+        members: header.next_members.as_deref().map(MemberList::decode).transpose().map_err(Error::failed)?,
         rules: header.next_rules.map(RulesVersion),
     };
     Ok(Saved {
-        tree: tree.context("its tree does not fit its size")?,
+        tree: tree.ok_or_else(|| Error::failed("its tree does not fit its size"))?,
         replay: Replay::resume(roster, ledger, upcoming),
         progress: header.progress,
     })

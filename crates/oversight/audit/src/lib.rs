@@ -1,25 +1,59 @@
-//! The state that `muniment audit run --state` keeps between its runs (`docs/audit.md`).
+//! Recomputes a ledger's hashes, signatures and verdicts (`docs/audit.md`).
 //!
-//! Owns: the state's directory, its lock and the [`format`](mod@format) of its file.
+//! The leaves come in order, from the [`network`] or from a stopped node's [`directory`]. Each is added to a Merkle
+//! tree, whose roots are compared with the cosigned checkpoints, and is judged again by the members' state machine.
+//! A verdict may depend on any earlier leaf. So the first leaf that cannot be judged, such as a withheld one, ends the
+//! judging, and only the hashing goes on.
 //!
-//! Guarantees: a crash leaves the earlier state or the new one, and both are whole. A damaged state, or another
+//! Owns: that replay, its [`Report`], and the state with which a later run continues: its directory, its lock and the
+//! [`format`](mod@format) of its file.
+//!
+//! Guarantees: the report says what was not recomputed. A run that continues first proves that the ledger still has the
+//! audited leaves. A crash leaves the earlier state or the new one, and both are whole. A damaged state, or another
 //! ledger's, is an error and never a deviation. The checksum detects only accidents.
 //!
-//! Must never: call a member, judge a leaf, or print.
+//! Must never: write to a ledger or change its files, handle signals, or print.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error type lists the causes")]
 
+mod auditor;
 mod deviations;
+pub mod directory;
+mod error;
 pub mod format;
+pub mod network;
 mod progress;
+mod report;
 mod state_file;
+
+use std::path::{Path, PathBuf};
 
 use muniment_core::tree::Frontier;
 use muniment_state_machine::replay::Replay;
 
 pub use deviations::Deviations;
+pub use error::{Error, Result};
 pub use progress::{NamedCheckpoint, Progress, Runs, SavedAnswer};
+pub use report::{Outcome, Report};
 pub use state_file::StateFile;
+
+/// What every audit needs, whatever it reads.
+#[derive(Clone, Copy)]
+pub struct Options<'a> {
+    /// Files with earlier receipts or checkpoints, which the ledger must still contain.
+    pub checkpoints: &'a [PathBuf],
+    /// Saved answers, whose matches are recomputed.
+    pub answers: &'a [PathBuf],
+    /// Where a large state is kept. The default is the state's directory, or else the temporary one.
+    pub work_dir: Option<&'a Path>,
+    /// The memory for changed objects before they move there.
+    pub spill_bytes: u64,
+    /// The program's version, which the state records.
+    pub build: &'a str,
+    /// Gets the numbers of audited leaves and of all leaves: once at the start, and after each leaf.
+    pub on_progress: &'a dyn Fn(u64, u64),
+}
 
 /// An audit after some leaves.
 #[derive(Debug)]

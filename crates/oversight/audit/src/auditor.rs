@@ -1,39 +1,37 @@
 //! The audit itself. It receives the leaves in order, from the network or from a directory.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::Permissions;
+use std::fs::{File, Permissions};
+use std::io::Read as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context as _, ensure};
-use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-use muniment_audit::{Deviations, NamedCheckpoint, Progress, Saved, SavedAnswer, StateFile};
 use muniment_client::{Class, Client};
+use muniment_core::answer::file::FileVerifier;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::leaf::Content;
 use muniment_core::receipt::{RECEIPT_BYTES_MAX, Receipt};
 use muniment_core::roster::Roster;
 use muniment_core::tree::Frontier;
-use muniment_core::{Hash, LeafIndex, RulesVersion, Stub, Tree, TreeSize, v1};
-use muniment_io::{UsageError, console};
+use muniment_core::{Hash, LeafIndex, RulesVersion, Stub, Tree, TreeSize, mailed, v1, verify};
+use muniment_evidence::read_answer_lines;
+use muniment_io::UsageError;
 use muniment_object_store::{StateDir, StateOptions};
 use muniment_state_machine::StateView;
 use muniment_state_machine::replay::{Replay, Submitted};
 use muniment_storage::FileDisk;
 
-use super::AuditArguments;
-use super::report::Report;
-use crate::commands::listing::print_json;
-use crate::exit::Exit;
-use crate::options::OutputFormat;
-use crate::verify::{answer, read_cleaned};
+use crate::error::During as _;
+use crate::{
+    Deviations, Error, NamedCheckpoint, Options, Outcome, Progress, Report, Result, Saved, SavedAnswer,
+    StateFile,
+};
 
-const BUILD: &str = env!("MUNIMENT_BUILD_VERSION");
-/// Without a terminal, a progress line is printed each time this many leaves have been audited.
-const PROGRESS_LEAVES: u64 = 1_000_000;
-
-pub(super) struct Auditor {
+pub(crate) struct Auditor<'a> {
+    options: Options<'a>,
+    /// The tree size at which this run ends.
+    end: TreeSize,
     roster: Roster,
     tree: Frontier,
     replay: Replay,
@@ -45,13 +43,28 @@ pub(super) struct Auditor {
     /// Those that no leaf's verdict shows. A later run finds them again.
     deviations: Deviations,
     report: Report,
-    bar: ProgressBar,
     /// Holds the replay's object store, so it is dropped after that.
     _work_dir: tempfile::TempDir,
 }
 
-fn work_dir(arguments: &AuditArguments, state: Option<&StateFile>) -> Result<tempfile::TempDir, UsageError> {
-    let chosen = arguments.work_dir.clone().or_else(|| state.map(StateFile::work_dir));
+/// Reads a file, removing what mail programs and editors add. If it exceeds `bytes_max`, returns its first
+/// `bytes_max + 1` bytes unchanged, so that the decoder refuses it.
+pub(crate) fn read_cleaned(path: &Path, bytes_max: usize) -> Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    open(path)?
+        .take(bytes_max as u64 + 1)
+        .read_to_end(&mut bytes)
+        .during(|| format!("read {}", path.display()))?;
+
+    Ok(if bytes.len() > bytes_max { bytes } else { mailed::cleaned(&bytes) })
+}
+
+fn open(path: &Path) -> Result<File> {
+    File::open(path).during(|| format!("open {}", path.display()))
+}
+
+fn work_dir(options: &Options<'_>, state: Option<&StateFile>) -> Result<tempfile::TempDir, UsageError> {
+    let chosen = options.work_dir.map(Path::to_owned).or_else(|| state.map(StateFile::work_dir));
     let parent = chosen.unwrap_or_else(std::env::temp_dir);
 
     let created = tempfile::Builder::new()
@@ -66,17 +79,17 @@ fn work_dir(arguments: &AuditArguments, state: Option<&StateFile>) -> Result<tem
     })
 }
 
-impl Auditor {
-    /// Starts or resumes an audit of `size` leaves, and reads the checkpoints and answers given in `arguments`.
-    pub(super) fn new(
+impl<'a> Auditor<'a> {
+    /// Starts or resumes an audit up to `end`, and reads the checkpoints and answers that `options` names.
+    pub(crate) fn new(
         roster: Roster,
-        size: TreeSize,
-        arguments: &AuditArguments,
+        end: TreeSize,
+        options: Options<'a>,
         state: Option<&StateFile>,
-    ) -> anyhow::Result<Self> {
-        let work_dir = work_dir(arguments, state)?;
+    ) -> Result<Self> {
+        let work_dir = work_dir(&options, state)?;
         let objects =
-            StateDir::new(Arc::new(FileDisk), work_dir.path(), StateOptions::new(arguments.spill_bytes));
+            StateDir::new(Arc::new(FileDisk), work_dir.path(), StateOptions::new(options.spill_bytes));
 
         let saved = state.map(|state| state.load(&roster, &objects)).transpose()?.flatten();
         let Saved { tree, replay, mut progress } = saved.unwrap_or_else(|| Saved {
@@ -85,12 +98,11 @@ impl Auditor {
             progress: Progress::default(),
         });
         let unmatched = std::mem::take(&mut progress.unmatched);
-
-        let style = ProgressStyle::with_template("auditing {wide_bar} {pos} of {len} leaves, {eta} left")?;
-        let bar = ProgressBar::new(size.0).with_style(style).with_position(tree.size().0);
-        bar.reset_eta();
+        (options.on_progress)(tree.size().0, end.0);
 
         let mut auditor = Self {
+            options,
+            end,
             report: Report {
                 verdicts: tree.size().0,
                 earlier_runs: progress.runs.clone(),
@@ -103,10 +115,9 @@ impl Auditor {
             is_judging: true,
             expected: BTreeMap::new(),
             deviations: Deviations::default(),
-            bar: bar.with_finish(ProgressFinish::AndClear),
             _work_dir: work_dir,
         };
-        auditor.add_files(arguments)?;
+        auditor.add_files()?;
 
         for earlier in unmatched {
             let is_given = auditor.progress.unmatched.iter().any(|given| given.is_like(&earlier));
@@ -117,8 +128,8 @@ impl Auditor {
         Ok(auditor)
     }
 
-    fn add_files(&mut self, arguments: &AuditArguments) -> anyhow::Result<()> {
-        for path in &arguments.checkpoints {
+    fn add_files(&mut self) -> Result<()> {
+        for path in self.options.checkpoints {
             let text = read_cleaned(path, RECEIPT_BYTES_MAX)?;
             let checkpoint = Receipt::decode(&text)
                 .map(|receipt| receipt.checkpoint)
@@ -126,20 +137,25 @@ impl Auditor {
             let neither = |_| UsageError(format!("{} is neither a receipt nor a checkpoint", path.display()));
             self.add_given(&path.display().to_string(), &checkpoint.map_err(neither)?);
         }
-        arguments.answers.iter().try_for_each(|path| self.add_answer(path))
+
+        self.options.answers.iter().try_for_each(|path| self.add_answer(path))
     }
 
-    fn add_answer(&mut self, path: &Path) -> anyhow::Result<()> {
+    fn add_answer(&mut self, path: &Path) -> Result<()> {
         let name = path.display().to_string();
         let mut leaves = BTreeSet::new();
-        let verified = answer::read(path, &self.roster.trust_file(), |leaf, _| {
+        let trust = self.roster.trust_file();
+        let mut verifier = FileVerifier::new(&trust);
+        let read = read_answer_lines(open(path)?, &mut verifier, |leaf, _| {
             leaves.insert(leaf.index.0);
-            Ok(())
+            std::io::Result::Ok(())
         });
 
-        let verified = match verified? {
+        let verified = match read.during(|| format!("read {name}"))?.and_then(|()| verifier.finish()) {
             Ok(verified) => verified,
-            Err(failure) if Exit::of_outcome(failure.outcome) == Exit::Tampered => {
+            Err(failure)
+                if matches!(failure.outcome, verify::Outcome::Tampered | verify::Outcome::Convicted) =>
+            {
                 self.deviations.add(0, format!("{name}: {failure}"));
                 return Ok(());
             }
@@ -172,7 +188,7 @@ impl Auditor {
     }
 
     /// Verifies a checkpoint's signatures, and returns whether its root will be compared.
-    pub(super) fn add_checkpoint(&mut self, name: &str, checkpoint: &Checkpoint) -> bool {
+    pub(crate) fn add_checkpoint(&mut self, name: &str, checkpoint: &Checkpoint) -> bool {
         let body = &checkpoint.body;
         if let Err(error) = checkpoint.verify(self.roster.members_at(body.size)) {
             self.deviations.add(0, format!("{name}, of {} leaves: {error}", body.size));
@@ -187,18 +203,18 @@ impl Auditor {
     }
 
     /// Proves that the ledger continues what earlier runs have audited, and compares the checkpoints within that.
-    pub(super) async fn compare_history(
-        &mut self,
-        client: &Client,
-        latest: &Checkpoint,
-    ) -> anyhow::Result<()> {
+    pub(crate) async fn compare_history(&mut self, client: &Client, latest: &Checkpoint) -> Result<()> {
         let Some(earlier) = self.progress.covered_by.replace(latest.to_note()) else { return Ok(()) };
-        let confirmed = client.confirm_checkpoint(&Checkpoint::parse(earlier.as_bytes())?).await;
-        confirmed.context("the ledger must contain the leaves that earlier runs have audited")?;
-        ensure!(
-            latest.body.size >= self.tree.size(),
-            "the member gave a checkpoint from before the last run: try again, or ask another member"
-        );
+        let earlier = Checkpoint::parse(earlier.as_bytes()).map_err(Error::failed)?;
+        let confirmed = client.confirm_checkpoint(&earlier).await;
+        confirmed
+            .during(|| "the ledger must contain the leaves that earlier runs have audited".to_owned())?;
+
+        if latest.body.size < self.tree.size() {
+            return Err(Error::failed(
+                "the member gave a checkpoint from before the last run: try again, or ask another member",
+            ));
+        }
 
         let ahead = self.expected.split_off(&TreeSize::after(self.next()));
         for (size, sources) in std::mem::replace(&mut self.expected, ahead) {
@@ -216,7 +232,7 @@ impl Auditor {
         latest: &Checkpoint,
         size: TreeSize,
         root: Hash,
-    ) -> anyhow::Result<bool> {
+    ) -> Result<bool> {
         if size == self.tree.size() {
             return Ok(root == self.tree.root());
         }
@@ -240,45 +256,45 @@ impl Auditor {
     }
 
     /// Saves the state, unless a leaf could not be judged. Returns whether it did.
-    pub(super) fn save(&mut self, state: &StateFile) -> anyhow::Result<bool> {
+    pub(crate) fn save(&mut self, state: &StateFile) -> Result<bool> {
         let is_worth_saving = self.is_judging && self.next().0 > 0;
         if is_worth_saving {
-            self.progress.note_run(self.next().0, BUILD);
+            self.progress.note_run(self.next().0, self.options.build);
             state.save(&self.roster, &self.tree, &self.replay, &self.progress)?;
         }
         Ok(is_worth_saving)
     }
 
-    pub(super) fn deviation(&mut self, what: String) {
+    pub(crate) fn deviation(&mut self, what: String) {
         self.deviations.add(self.next().0, what);
     }
 
-    pub(super) fn not_recomputed(&mut self, what: impl Into<String>) {
+    pub(crate) fn not_recomputed(&mut self, what: impl Into<String>) {
         self.report.not_recomputed.push(what.into());
     }
 
-    pub(super) fn next(&self) -> LeafIndex {
+    pub(crate) fn next(&self) -> LeafIndex {
         self.tree.size().next_leaf()
     }
 
     /// The state after the last leaf that was judged.
-    pub(super) fn state(&self) -> StateView {
+    pub(crate) fn state(&self) -> StateView {
         self.replay.view()
     }
 
-    pub(super) const fn verified_admissions(&mut self, count: u64) {
+    pub(crate) const fn verified_admissions(&mut self, count: u64) {
         self.report.admissions = Some(count);
     }
 
     /// Stops recomputing verdicts, from the next leaf on.
-    pub(super) fn stop_judging(&mut self, why: &str) {
+    pub(crate) fn stop_judging(&mut self, why: &str) {
         if std::mem::take(&mut self.is_judging) {
             self.not_recomputed(format!("verdicts and saved answers from leaf {} on: {why}", self.next()));
         }
     }
 
     /// Audits the next leaf, whose content has been checked against its stub.
-    pub(super) fn leaf(
+    pub(crate) fn leaf(
         &mut self,
         stub: &Stub,
         content: &Content,
@@ -307,36 +323,36 @@ impl Auditor {
                     .stop_judging(&format!("{fault}; check the free space, or name another --work-dir"));
             }
         };
+
         self.report.verdicts += 1;
-        let mut found: Vec<String> =
-            judged.err().map(|it| format!("leaf {leaf}: {it}")).into_iter().collect();
+        if let Err(deviation) = judged {
+            self.progress.deviations.add(leaf.0, format!("leaf {leaf}: {deviation}"));
+        }
+
         for answer in self.progress.answers.iter_mut().filter(|answer| leaf.0 < answer.size) {
             let matches = answer.question.matches(stub, submitted.map(|submitted| submitted.record));
             if matches && !answer.leaves.remove(&leaf.0) {
-                found.push(format!(
+                let what = format!(
                     "leaf {leaf}: it matches the question of {}, whose signers left it out",
                     answer.name
-                ));
+                );
+                self.progress.deviations.add(leaf.0, what);
             }
         }
-        found.into_iter().for_each(|what| self.progress.deviations.add(leaf.0, what));
     }
 
     /// Adds the next leaf to the tree, and compares the checkpoints of that size.
-    pub(super) fn push(&mut self, stub: &[u8; Stub::LENGTH]) {
+    pub(crate) fn push(&mut self, stub: &[u8; Stub::LENGTH]) {
         self.tree.push(self.roster.founding().suite.leaf(Tree::Ledger, stub), |_, _, _| {});
+
         let size = self.tree.size();
         for (name, root) in self.expected.remove(&size).unwrap_or_default() {
             self.note_comparison(&name, size, root, root == self.tree.root());
         }
-        self.bar.inc(1);
-        if self.bar.is_hidden() && size.0.is_multiple_of(PROGRESS_LEAVES) {
-            console::note(format_args!("audited {size} of {} leaves", self.bar.length().unwrap_or(0))).ok();
-        }
+        (self.options.on_progress)(size.0, self.end.0);
     }
 
-    pub(super) fn finish(mut self, output: OutputFormat) -> anyhow::Result<Exit> {
-        self.bar.finish_and_clear();
+    pub(crate) fn finish(mut self) -> Report {
         let leaves = self.tree.size().0;
         for (size, sources) in std::mem::take(&mut self.expected) {
             self.deviation(format!(
@@ -344,6 +360,7 @@ impl Auditor {
                 sources[0].0
             ));
         }
+
         if self.report.cosigned < leaves {
             self.not_recomputed(format!(
                 "cosignatures from leaf {} on: no checkpoint matches",
@@ -359,18 +376,14 @@ impl Auditor {
 
         let deviation_count = self.deviations.count + self.progress.deviations.count;
         let deviations = self.deviations.listed_with(self.progress.deviations);
-        let (outcome, exit) = match (deviation_count, self.is_judging) {
-            (0, true) => ("no deviation", Exit::Ok),
-            (0, false) => ("incomplete", Exit::Undecidable),
-            _ => ("deviation", Exit::Tampered),
+        let outcome = match (deviation_count, self.is_judging) {
+            (0, true) => Outcome::NoDeviation,
+            (0, false) => Outcome::Incomplete,
+            _ => Outcome::Deviation,
         };
         let answers =
             self.progress.answers.iter().filter(|answer| self.is_judging && answer.size <= leaves).count();
-        let report = Report { outcome, leaves, answers, deviation_count, deviations, ..self.report };
-        match output {
-            OutputFormat::Json => print_json(&report)?,
-            OutputFormat::Table => report.print()?,
-        }
-        Ok(exit)
+
+        Report { outcome, leaves, answers, deviation_count, deviations, ..self.report }
     }
 }

@@ -1,0 +1,148 @@
+//! An audit of what the members serve, up to their latest checkpoint.
+
+use std::time::{Duration, Instant};
+
+use futures::TryStreamExt as _;
+use muniment_client::{Client, ListOptions};
+use muniment_core::{LeafIndex, TreeSize};
+use muniment_proto::header::Freshness;
+
+use crate::auditor::Auditor;
+use crate::{Error, Options, Report, Result, StateFile};
+
+const SAVE_INTERVAL: Duration = Duration::from_mins(10);
+/// A large state is saved less often: the audit runs at least so many times as long as a save.
+const RUN_PER_SAVE: u32 = 20;
+const PAGE_SIZE: u32 = 1_000;
+
+/// The members to audit.
+#[derive(Clone, Copy)]
+pub struct Source<'a> {
+    /// It needs the role of an auditor or a supervisor.
+    pub client: &'a Client,
+    /// Stale reads must not continue a state: a node that lags would look like a ledger that lost leaves.
+    pub freshness: Freshness,
+}
+
+/// How a run ended.
+pub enum Ending {
+    /// It reached the latest checkpoint. The second value says whether the state was saved.
+    Finished(Box<Report>, Result<bool>),
+    /// It was stopped. If the state was saved, the next run continues at this leaf.
+    Interrupted(Option<LeafIndex>),
+}
+
+impl Source<'_> {
+    /// Audits up to the latest checkpoint, or until `stop` completes. `save_every` is a number of leaves.
+    pub async fn run(
+        self,
+        options: Options<'_>,
+        state: Option<&StateFile>,
+        save_every: Option<u64>,
+        stop: impl Future<Output = ()>,
+    ) -> Result<Ending> {
+        let mut stop = Box::pin(stop);
+        let (mut auditor, size) = tokio::select! {
+            () = &mut stop => return Ok(Ending::Interrupted(None)),
+            started = Box::pin(self.start(options, state)) => started?,
+        };
+
+        let mut saving = Saving { state, every_leaves: save_every, due_at: Instant::now() + SAVE_INTERVAL };
+        let read = tokio::select! {
+            biased;
+            () = &mut stop => None,
+            read = Box::pin(self.read_until(size.next_leaf(), &mut auditor, &mut saving)) => Some(read),
+        };
+
+        let is_saved = saving.save(&mut auditor);
+        if read.transpose()?.is_none() {
+            return Ok(Ending::Interrupted(is_saved?.then(|| auditor.next())));
+        }
+
+        auditor.not_recomputed("submitters' signatures: only data directories and receipts have them");
+        Ok(Ending::Finished(Box::new(auditor.finish()), is_saved))
+    }
+
+    /// Also returns the tree size at which this run ends.
+    async fn start<'a>(
+        self,
+        options: Options<'a>,
+        state: Option<&StateFile>,
+    ) -> Result<(Auditor<'a>, TreeSize)> {
+        let Self { client, freshness } = self;
+        let size = client.statistics(freshness).await?.header.map_or(0, |header| header.tree_size);
+        let least = (size > 0 && freshness == Freshness::Linearizable).then_some(TreeSize(size));
+        let checkpoint = Box::pin(client.checkpoint(least)).await?;
+        let size = checkpoint.body.size;
+
+        let roster = client.roster_with(freshness).await?;
+        let mut auditor = Auditor::new(roster, size, options, state)?;
+        auditor.add_checkpoint("the latest checkpoint", &checkpoint);
+        Box::pin(auditor.compare_history(client, &checkpoint)).await?;
+
+        Ok((auditor, size))
+    }
+
+    async fn read_until(
+        self,
+        end: LeafIndex,
+        auditor: &mut Auditor<'_>,
+        saving: &mut Saving<'_>,
+    ) -> Result<()> {
+        if auditor.next() >= end {
+            return Ok(());
+        }
+
+        let options = ListOptions {
+            from: auditor.next(),
+            until: Some(end),
+            page_size: Some(PAGE_SIZE),
+            freshness: self.freshness,
+            ..ListOptions::default()
+        };
+        let mut records = std::pin::pin!(self.client.list(options));
+        while let Some(found) = records.try_next().await? {
+            if found.leaf >= end {
+                return Err(Error::Failed(format!(
+                    "the member listed leaf {}, which was not requested",
+                    found.leaf
+                )));
+            }
+            auditor.leaf(&found.stub, &found.content, found.record.as_ref(), &found.record_digest);
+            saving.save_if_due(auditor)?;
+
+            // Prefetched pages are always ready, so a signal would otherwise go unseen.
+            if found.leaf.0.is_multiple_of(PAGE_SIZE.into()) {
+                tokio::task::yield_now().await;
+            }
+        }
+        Ok(())
+    }
+}
+
+struct Saving<'a> {
+    state: Option<&'a StateFile>,
+    every_leaves: Option<u64>,
+    due_at: Instant,
+}
+
+impl Saving<'_> {
+    fn save_if_due(&mut self, auditor: &mut Auditor<'_>) -> Result<()> {
+        let is_due_by_leaves =
+            self.every_leaves.is_some_and(|leaves| auditor.next().0.is_multiple_of(leaves));
+        if is_due_by_leaves || Instant::now() >= self.due_at {
+            self.save(auditor)?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether anything was saved.
+    fn save(&mut self, auditor: &mut Auditor<'_>) -> Result<bool> {
+        let Some(state) = self.state else { return Ok(false) };
+
+        let started = Instant::now();
+        let is_saved = auditor.save(state)?;
+        self.due_at = Instant::now() + SAVE_INTERVAL.max(started.elapsed() * RUN_PER_SAVE);
+        Ok(is_saved)
+    }
+}
