@@ -1,7 +1,9 @@
 //! Rows on stdout: as a table, as JSON, or as CSV.
 
+use muniment_core::LeafIndex;
 use muniment_io::console;
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::to_value;
 
 use crate::cli::RowsFormat;
 use crate::options::OutputFormat;
@@ -19,26 +21,23 @@ pub(crate) fn row_limit(limit: Option<usize>, format: RowsFormat) -> usize {
 }
 
 /// Rows that are all known before the first is printed.
-pub(crate) struct Rows {
+pub(crate) struct Rows<J> {
     columns: Vec<&'static str>,
-    rows: Vec<(Vec<String>, Value)>,
+    rows: Vec<(Vec<String>, J)>,
 }
 
-impl Rows {
+impl<J: Serialize> Rows<J> {
     pub(crate) fn new(columns: &[&'static str]) -> Self {
         Self { columns: columns.to_vec(), rows: Vec::new() }
     }
 
-    pub(crate) fn push(&mut self, cells: Vec<String>, json: Value) {
+    pub(crate) fn push(&mut self, cells: Vec<String>, json: J) {
         self.rows.push((cells, json));
     }
 
     pub(crate) fn print(&self, format: RowsFormat) -> anyhow::Result<()> {
         match format {
-            RowsFormat::Json => {
-                let all: Vec<&Value> = self.rows.iter().map(|(_, json)| json).collect();
-                console::result(serde_json::to_string_pretty(&all)?)?;
-            }
+            RowsFormat::Json => print_sorted(&Vec::from_iter(self.rows.iter().map(|(_, json)| json)))?,
             RowsFormat::Csv => {
                 console::result(csv_line(&self.columns))?;
                 for (cells, _) in &self.rows {
@@ -120,17 +119,38 @@ fn starts_formula(text: &str) -> bool {
 }
 
 /// Prints one item, as lines of names and values or as JSON.
-pub(crate) fn print_one(format: OutputFormat, lines: &[(&str, String)], json: &Value) -> anyhow::Result<()> {
+pub(crate) fn print_one(
+    format: OutputFormat,
+    lines: &[(&str, String)],
+    json: &impl Serialize,
+) -> anyhow::Result<()> {
     match format {
-        OutputFormat::Json => console::result(serde_json::to_string_pretty(json)?)?,
-        OutputFormat::Table => {
-            let width = lines.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-            for (name, value) in lines {
-                console::result(format!("{name:<width$}  {value}").trim_end())?;
-            }
-        }
+        OutputFormat::Json => print_sorted(json),
+        OutputFormat::Table => print_lines(lines),
+    }
+}
+
+pub(crate) fn print_lines(lines: &[(&str, String)]) -> anyhow::Result<()> {
+    let width = lines.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
+    for (name, value) in lines {
+        console::result(format!("{name:<width$}  {value}").trim_end())?;
     }
     Ok(())
+}
+
+/// Prints indented JSON, with the keys of each object in alphabetical order.
+pub(crate) fn print_sorted(json: &impl Serialize) -> anyhow::Result<()> {
+    Ok(console::result(serde_json::to_string_pretty(&to_value(json)?)?)?)
+}
+
+/// Prints the leaf that a command has written.
+pub(crate) fn print_leaf(format: OutputFormat, LeafIndex(leaf): LeafIndex) -> anyhow::Result<()> {
+    #[derive(Serialize)]
+    struct Written {
+        leaf: u64,
+    }
+
+    print_one(format, &[("leaf", leaf.to_string())], &Written { leaf })
 }
 
 #[cfg(test)]

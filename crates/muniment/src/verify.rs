@@ -18,15 +18,16 @@ use muniment_core::verify::{Outcome, Proven, Step, Verification, verify};
 use muniment_core::{Judged, Kind, mailed, record};
 use muniment_io::{UsageError, console, utc};
 use muniment_reader::Bureaus;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
-use self::basis::Basis;
+use self::basis::{Basis, BasisJson};
 use self::trusted::Trusted;
 use crate::cli::VerifyArguments;
-use crate::commands::listing::print_json;
 use crate::commands::{cited, flags, flags_in_words, is_proposal, judged, licence_caveat, summary};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
+use crate::rows::print_sorted;
 use crate::{failure, proto_json};
 
 const RECORD: &str = "muniment.v1.Record";
@@ -59,15 +60,11 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
             let outcome = if is_later { Outcome::Undecidable } else { Outcome::Malformed };
             let name = if error.is::<std::io::Error>() { "unreadable" } else { outcome.name() };
             if arguments.output == OutputFormat::Json {
-                print_json(&json!({
-                    "outcome": name,
-                    "steps": [],
-                    "failed_step": null,
-                    "reason": reason,
-                    "proven": null,
-                    "trust_file_sha256": null,
-                    "basis": null,
-                }))?;
+                print_sorted(&VerificationJson {
+                    outcome: name,
+                    reason: Some(&reason),
+                    ..Default::default()
+                })?;
             }
             return Ok(Exit::of_outcome(outcome));
         }
@@ -75,7 +72,7 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let verification = verify(&bytes, &trusted.file);
     let basis = Basis::of_file(&bytes, &verification, &trusted);
     match arguments.output {
-        OutputFormat::Json => print_json(&to_json(&verification, &trusted, basis.as_ref())?)?,
+        OutputFormat::Json => print_sorted(&to_json(&verification, &trusted, basis.as_ref())?)?,
         OutputFormat::Table => print_table(&verification, &trusted, basis.as_ref(), arguments.verbose)?,
     }
     Ok(Exit::of_outcome(verification.outcome))
@@ -337,59 +334,102 @@ fn kind_name(kind: u8) -> &'static str {
     Kind::from_number(kind).map_or("unknown to this build", |kind| kind.row().name)
 }
 
-fn to_json(
-    verification: &Verification,
-    trusted: &Trusted,
-    basis: Option<&Basis<'_>>,
-) -> anyhow::Result<Value> {
-    let steps: Vec<_> = verification.steps.iter().map(|step| step.name()).collect();
-    let failure = verification.failure.as_ref();
-    let is_convicted = verification.outcome == Outcome::Convicted;
-    Ok(json!({
-        "outcome": verification.outcome.name(),
-        "steps": steps,
-        "failed_step": failure.filter(|_| !is_convicted).map(|failure| failure.step.name()),
-        "reason": failure.map(|failure| &failure.reason),
-        "proven": verification.proven.as_deref().map(proven_json).transpose()?,
-        "trust_file_sha256": trusted.sha256.to_string(),
-        "basis": basis.map(Basis::to_json),
-    }))
+#[derive(Default, Serialize)]
+struct VerificationJson<'a> {
+    outcome: &'a str,
+    steps: Vec<&'a str>,
+    failed_step: Option<&'a str>,
+    reason: Option<&'a str>,
+    proven: Option<ProvenJson<'a>>,
+    trust_file_sha256: Option<String>,
+    basis: Option<BasisJson>,
 }
 
-fn proven_json(proven: &Proven) -> anyhow::Result<Value> {
+fn to_json<'a>(
+    verification: &'a Verification,
+    trusted: &Trusted,
+    basis: Option<&Basis<'_>>,
+) -> anyhow::Result<VerificationJson<'a>> {
+    let failure = verification.failure.as_ref();
+    let is_convicted = verification.outcome == Outcome::Convicted;
+
+    Ok(VerificationJson {
+        outcome: verification.outcome.name(),
+        steps: verification.steps.iter().map(|step| step.name()).collect(),
+        failed_step: failure.filter(|_| !is_convicted).map(|failure| failure.step.name()),
+        reason: failure.map(|failure| &*failure.reason),
+        proven: verification.proven.as_deref().map(proven_json).transpose()?,
+        trust_file_sha256: Some(trusted.sha256.to_string()),
+        basis: basis.map(Basis::to_json),
+    })
+}
+
+#[derive(Serialize)]
+struct ProvenJson<'a> {
+    origin: &'a str,
+    suite: &'a str,
+    leaf: u64,
+    size: u64,
+    kind: &'a str,
+    occurred_at: String,
+    occurred_at_is_imprecise: bool,
+    flags: Vec<String>,
+    flags_judged: Option<Vec<String>>,
+    flags_judged_if_stated: Option<Vec<String>>,
+    rules: u8,
+    verdict_bits: u64,
+    submitter: Option<&'a str>,
+    parties: Option<Vec<String>>,
+    submitter_is_named: Option<bool>,
+    effect: Option<String>,
+    licence_caveat: Option<&'a str>,
+    key_bound_at: Option<u64>,
+    record_digest: String,
+    body_withheld: bool,
+    cosigned_by: Vec<u32>,
+    cosigners_needed: u32,
+    liars_withstood: u32,
+    accepted_at: String,
+    existed_no_later_than: String,
+    interval_contradicts_itself: bool,
+    rests_on_old_keys: bool,
+    record: Option<Value>,
+}
+
+fn proven_json(proven: &Proven) -> anyhow::Result<ProvenJson<'_>> {
     let Proven { stub, checkpoint, members, .. } = proven;
-    let [accepted_at, no_later_than] = existence_interval(proven);
+    let [accepted_at, existed_no_later_than] = existence_interval(proven);
     let judged = Judged::of_leaf(stub, proven.record.as_ref());
     let (parties, is_named) = parties(proven).unzip();
-    let record = proven.record.as_ref().map(|record| proto_json::to_json(RECORD, record)).transpose()?;
-    Ok(json!({
-        "origin": checkpoint.origin,
-        "suite": checkpoint.suite.name(),
-        "leaf": proven.index.0,
-        "size": checkpoint.size.0,
-        "kind": kind_name(stub.kind),
-        "occurred_at": utc(stub.occurred_at),
-        "occurred_at_is_imprecise": stub.imprecise,
-        "flags": flags(stub.verdict),
-        "flags_judged": judged.map(|judged| flags(judged.flags)),
-        "flags_judged_if_stated": judged.map(|judged| flags(judged.if_stated)),
-        "rules": stub.rules.0,
-        "verdict_bits": stub.verdict.0,
-        "submitter": proven.submitter,
-        "parties": parties,
-        "submitter_is_named": is_named.flatten(),
-        "effect": effect_caveat(proven),
-        "licence_caveat": licence_caveat(stub.kind, stub.verdict),
-        "key_bound_at": proven.key_bound_at.map(|leaf| leaf.0),
-        "record_digest": proven.record_digest.to_string(),
-        "body_withheld": proven.body_withheld,
-        "cosigned_by": proven.cosigned.times.iter().map(|(bureau, _)| bureau.0).collect::<Vec<_>>(),
-        "cosigners_needed": members.q,
-        "liars_withstood": members.f,
-        "accepted_at": accepted_at,
-        "existed_no_later_than": no_later_than,
-        "interval_contradicts_itself": proven.existed.contradicts_itself(),
-        "rests_on_old_keys": proven.rests_on_old_keys,
-        "record": record,
-    }))
+
+    Ok(ProvenJson {
+        origin: &checkpoint.origin,
+        suite: checkpoint.suite.name(),
+        leaf: proven.index.0,
+        size: checkpoint.size.0,
+        kind: kind_name(stub.kind),
+        occurred_at: utc(stub.occurred_at),
+        occurred_at_is_imprecise: stub.imprecise,
+        flags: flags(stub.verdict),
+        flags_judged: judged.map(|judged| flags(judged.flags)),
+        flags_judged_if_stated: judged.map(|judged| flags(judged.if_stated)),
+        rules: stub.rules.0,
+        verdict_bits: stub.verdict.0,
+        submitter: proven.submitter.as_deref(),
+        parties,
+        submitter_is_named: is_named.flatten(),
+        effect: effect_caveat(proven),
+        licence_caveat: licence_caveat(stub.kind, stub.verdict),
+        key_bound_at: proven.key_bound_at.map(|leaf| leaf.0),
+        record_digest: proven.record_digest.to_string(),
+        body_withheld: proven.body_withheld,
+        cosigned_by: proven.cosigned.times.iter().map(|(bureau, _)| bureau.0).collect(),
+        cosigners_needed: members.q,
+        liars_withstood: members.f,
+        accepted_at,
+        existed_no_later_than,
+        interval_contradicts_itself: proven.existed.contradicts_itself(),
+        rests_on_old_keys: proven.rests_on_old_keys,
+        record: proven.record.as_ref().map(|record| proto_json::to_json(RECORD, record)).transpose()?,
+    })
 }

@@ -6,7 +6,7 @@ use clap::{ArgGroup, Args};
 use muniment_client::Client;
 use muniment_evidence::{Anchoring, Authorities, anchor};
 use muniment_io::utc;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::options::OutputFormat;
@@ -34,6 +34,16 @@ pub(crate) struct AnchorArguments {
     output: OutputFormat,
 }
 
+#[derive(Serialize)]
+struct AnchorJson {
+    size: u64,
+    note_leaf: u64,
+    token_leaf: u64,
+    verified: bool,
+    time: Option<String>,
+    authority: Option<String>,
+}
+
 pub(super) async fn run(client: &Client, arguments: &AnchorArguments) -> anyhow::Result<Exit> {
     let authorities = arguments.tsa_ca.as_deref().map(Authorities::read).transpose()?;
     let Anchoring { size, note, token, stamp } =
@@ -44,14 +54,14 @@ pub(super) async fn run(client: &Client, arguments: &AnchorArguments) -> anyhow:
         ("time stamp", stamped.unwrap_or_else(|| "NOT VERIFIED: it is opaque".to_owned())),
         ("recorded", format!("the note at leaf {note}, the token at leaf {token}")),
     ];
-    let json = json!({
-        "size": size.0,
-        "note_leaf": note.0,
-        "token_leaf": token.0,
-        "verified": stamp.is_some(),
-        "time": stamp.as_ref().map(|stamp| utc(stamp.time)),
-        "authority": stamp.map(|stamp| stamp.authority),
-    });
+    let json = AnchorJson {
+        size: size.0,
+        note_leaf: note.0,
+        token_leaf: token.0,
+        verified: stamp.is_some(),
+        time: stamp.as_ref().map(|stamp| utc(stamp.time)),
+        authority: stamp.map(|stamp| stamp.authority),
+    };
     print_one(arguments.output, &lines, &json)?;
     Ok(Exit::Ok)
 }

@@ -14,7 +14,7 @@ use muniment_reader::{GrantState, Proof};
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter, Step};
 use muniment_state_machine::state::entities::Authorisation;
-use serde_json::json;
+use serde::Serialize;
 
 use super::listing::print_json;
 use super::long_list::LongList;
@@ -160,6 +160,14 @@ pub(crate) async fn run(
     }
 }
 
+#[derive(Serialize)]
+struct ListedJson<'a> {
+    #[serde(flatten)]
+    record: view::RecordJson,
+    state: &'static str,
+    terms: Option<&'a Terms>,
+}
+
 async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let from = LeafIndex(arguments.from);
     let now = now();
@@ -180,12 +188,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
             }
             cells
         };
-        let json = || {
-            let mut json = view::json(record)?;
-            json["state"] = state.into();
-            json["terms"] = json!(terms);
-            anyhow::Ok(json)
-        };
+        let json = || anyhow::Ok(ListedJson { record: view::json(record)?, state, terms: terms.as_ref() });
         list.push((), cells, json)
     };
 

@@ -7,7 +7,7 @@ use muniment_core::v1::BureauSuspended;
 use muniment_core::v1::record::Body;
 use muniment_proto::v1::GetBureauResponse;
 use muniment_reader::{Bureau, Bureaus, Parties};
-use serde_json::json;
+use serde::Serialize;
 
 use super::view::roles;
 use crate::cli::RowsFormat;
@@ -63,6 +63,19 @@ pub(crate) async fn run(client: &Client, command: BureauCommand) -> anyhow::Resu
     }
 }
 
+#[derive(Serialize)]
+struct BureauJson<'a> {
+    number: u32,
+    member: String,
+    code: String,
+    name: String,
+    region: String,
+    roles: String,
+    state: &'static str,
+    membership: &'static str,
+    identifiers: &'a [String],
+}
+
 fn list(
     client: &Client,
     Bureaus(bureaus): Bureaus,
@@ -81,7 +94,7 @@ fn list(
         "identifiers",
     ]);
     let trust = client.current_trust();
-    for (number, Bureau { mut member, state: bureau }) in bureaus {
+    for (number, Bureau { member, state: bureau }) in bureaus {
         let is_member =
             trust.epochs.last().is_some_and(|list| list.by_number(BureauNumber(number)).is_some());
         let membership = match (is_member, member.is_empty()) {
@@ -91,28 +104,26 @@ fn list(
         };
         let state = if bureau.is_suspended { "suspended" } else { "active" };
         let roles = roles(bureau.roles());
-        let identifiers = parties.of(BureauNumber(number)).map_or(&[][..], |it| &it.own_names);
+        let identifiers = parties.of(BureauNumber(number)).map_or(&[][..], |list| &list.own_names);
         let GetBureauResponse { code, name, region, .. } = bureau;
-        let json = json!({
-            "number": number, "member": member, "code": code, "name": name, "region": region, "roles": roles, "state": state,
-            "membership": membership, "identifiers": identifiers,
-        });
+
         // JSON and CSV keep a former member's code, because programs need it for the names of its keys.
-        if !is_member && matches!(arguments.output, RowsFormat::Table) {
-            member.clear();
-        }
+        let shown_member = if is_member || arguments.output != RowsFormat::Table { &*member } else { "" };
         let cells = [
-            number.to_string(),
-            member,
-            code,
-            name,
-            region,
-            roles,
-            state.to_owned(),
-            membership.to_owned(),
-            identifiers.join(" "),
+            &*number.to_string(),
+            shown_member,
+            &code,
+            &name,
+            &region,
+            &roles,
+            state,
+            membership,
+            &identifiers.join(" "),
         ];
-        rows.push(cells.into(), json);
+        rows.push(
+            cells.map(str::to_owned).into(),
+            BureauJson { number, member, code, name, region, roles, state, membership, identifiers },
+        );
     }
     rows.print(arguments.output)?;
     Ok(Exit::Ok)

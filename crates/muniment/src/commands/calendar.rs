@@ -5,7 +5,7 @@ use clap::{Args, Subcommand, value_parser};
 use muniment_client::{Client, LedgerRecord};
 use muniment_core::v1::record::Body;
 use muniment_sharing::calendar::Exceptions;
-use serde_json::json;
+use serde::Serialize;
 
 use super::sharing::{Lines, Writing, open};
 use crate::exit::Exit;
@@ -71,6 +71,14 @@ async fn propose(client: &Client, arguments: ProposeArguments) -> anyhow::Result
     writing.write(&sharing, "proposal", draft, lines).await
 }
 
+#[derive(Serialize)]
+struct CalendarJson {
+    year: i32,
+    version: Option<u32>,
+    holidays: Vec<String>,
+    working: Vec<String>,
+}
+
 async fn show(client: &Client, arguments: ShowArguments) -> anyhow::Result<Exit> {
     let year = arguments.year.unwrap_or_else(|| Local::now().year());
     let calendar = open(client, false).await?.calendar().await?;
@@ -81,8 +89,7 @@ async fn show(client: &Client, arguments: ShowArguments) -> anyhow::Result<Exit>
     lines.extend(in_words(&exceptions));
 
     let Exceptions { holidays, working } = exceptions;
-    let json = json!({"year": year, "version": basis.version, "holidays": holidays, "working": working});
-    print_one(arguments.output, &lines, &json)?;
+    print_one(arguments.output, &lines, &CalendarJson { year, version: basis.version, holidays, working })?;
     Ok(Exit::Ok)
 }
 

@@ -10,7 +10,7 @@ use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console, now};
 use muniment_reader::require_rules;
 use muniment_reader::words::time;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::finding::one_of;
 use super::listing::print_json;
@@ -19,7 +19,7 @@ use super::{follow_up, sheet, stale};
 use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
-use crate::rows::print_one;
+use crate::rows::{print_leaf, print_one};
 use crate::time_input::deadline;
 
 const OUTCOMES: [v1::Result; 3] = [v1::Result::Upheld, v1::Result::PartlyUpheld, v1::Result::Dismissed];
@@ -243,6 +243,6 @@ async fn open(client: &Client, reader: &mut Evaluator<'_>, arguments: OpenArgume
 
 async fn write(client: &Client, record: &Prepared, output: OutputFormat) -> anyhow::Result<()> {
     let (leaf, submission) = follow_up::submit(client, record).await?;
-    print_one(output, &[("leaf", leaf.to_string())], &json!({"leaf": leaf.0}))?;
+    print_leaf(output, leaf)?;
     submission.confirm()
 }

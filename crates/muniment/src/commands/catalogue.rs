@@ -5,8 +5,10 @@ mod write;
 use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_io::console;
+use muniment_sharing::Event;
 use muniment_sharing::catalogue::{Entry, Search};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::long_list::LongList;
 use super::sharing::{open, print_list, words};
@@ -118,17 +120,26 @@ async fn show(client: &Client, arguments: ShowArguments) -> anyhow::Result<Exit>
     lines.extend(words::stated(words::entry(&sharing, &entry.current)));
     lines.extend(words::history(&sharing, &history));
 
-    let mut json = to_json(&entry)?;
-    json["history"] = json!(history);
-    print_one(arguments.output, &lines, &json)?;
+    print_one(arguments.output, &lines, &EntryJson { history: Some(history), ..to_json(&entry)? })?;
     Ok(Exit::Ok)
 }
 
-fn to_json(entry: &Entry) -> anyhow::Result<Value> {
-    Ok(json!({
-        "leaf": entry.dossier.first.leaf.0,
-        "state": entry.state(),
-        "confidential": entry.is_confidential(),
-        "entry": proto_json::to_json("muniment.v1.CataloguePublished", &entry.current)?,
-    }))
+#[derive(Serialize)]
+struct EntryJson {
+    leaf: u64,
+    state: &'static str,
+    confidential: bool,
+    entry: Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    history: Option<Vec<Event>>,
+}
+
+fn to_json(entry: &Entry) -> anyhow::Result<EntryJson> {
+    Ok(EntryJson {
+        leaf: entry.dossier.first.leaf.0,
+        state: entry.state(),
+        confidential: entry.is_confidential(),
+        entry: proto_json::to_json("muniment.v1.CataloguePublished", &entry.current)?,
+        history: None,
+    })
 }

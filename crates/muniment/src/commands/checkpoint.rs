@@ -7,7 +7,7 @@ use muniment_client::{Client, Error, MemberCheckpoint};
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::{Reason, TreeSize};
 use muniment_io::console;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::stale;
 use crate::cli::RowsFormat;
@@ -114,55 +114,79 @@ fn signers(checkpoint: &Checkpoint) -> Vec<String> {
     checkpoint.lines.iter().map(|line| line.name.clone()).collect()
 }
 
-fn to_json(checkpoint: &Checkpoint) -> Value {
+#[derive(Serialize)]
+struct CheckpointJson {
+    origin: String,
+    suite: &'static str,
+    size: u64,
+    root: String,
+    members_epoch: u64,
+    signed_by: Vec<String>,
+    note: String,
+}
+
+fn to_json(checkpoint: &Checkpoint) -> CheckpointJson {
     let body = &checkpoint.body;
-    json!({
-        "origin": body.origin,
-        "suite": body.suite.name(),
-        "size": body.size.0,
-        "root": body.root.to_string(),
-        "members_epoch": body.members_epoch,
-        "signed_by": signers(checkpoint),
-        "note": checkpoint.to_note(),
-    })
+    CheckpointJson {
+        origin: body.origin.clone(),
+        suite: body.suite.name(),
+        size: body.size.0,
+        root: body.root.to_string(),
+        members_epoch: body.members_epoch,
+        signed_by: signers(checkpoint),
+        note: checkpoint.to_note(),
+    }
+}
+
+#[derive(Serialize)]
+struct ComparisonJson {
+    endpoint: String,
+    holds: bool,
+    #[serde(flatten)]
+    response: Response,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Response {
+    Checkpoint(Option<CheckpointJson>),
+    Error(String),
 }
 
 /// Returns the worst result of any member: a conflict outranks a failure to respond.
 async fn compare(client: &Client, arguments: &CompareArguments) -> anyhow::Result<Exit> {
+    let members = client.compare_checkpoints().await;
+    let is_empty = members.iter().all(|member| member.checkpoint.is_err())
+        && members.iter().any(|member| member.checkpoint.as_ref().is_err_and(is_absent))
+        && client.checkpoint(None).await.is_err_and(|error| is_absent(&error));
+
     let mut rows = Rows::new(&["endpoint", "size", "root", "finding"]);
     let mut worst = Exit::Ok;
-    let members = client.compare_checkpoints().await;
-    let is_empty = members.iter().all(|it| it.checkpoint.is_err())
-        && members.iter().any(|it| it.checkpoint.as_ref().is_err_and(is_absent))
-        && client.checkpoint(None).await.is_err_and(|error| is_absent(&error));
     for MemberCheckpoint { endpoint, checkpoint } in members {
-        match checkpoint {
-            Err(error) if is_empty && is_absent(&error) => rows.push(
-                vec![endpoint.clone(), "0".to_owned(), String::new(), "holds: no records yet".to_owned()],
-                json!({"endpoint": endpoint, "holds": true, "checkpoint": null}),
-            ),
+        let ([size, root, finding], response) = match checkpoint {
+            Err(error) if is_empty && is_absent(&error) => {
+                (["0", "", "holds: no records yet"].map(str::to_owned), Response::Checkpoint(None))
+            }
             Ok(checkpoint) => {
-                let body = &checkpoint.body;
-                let cells =
-                    vec![endpoint.clone(), body.size.to_string(), body.root.to_string(), "holds".to_owned()];
-                rows.push(
-                    cells,
-                    json!({"endpoint": endpoint, "holds": true, "checkpoint": to_json(&checkpoint)}),
-                );
+                let json = to_json(&checkpoint);
+                (
+                    [json.size.to_string(), json.root.clone(), "holds".to_owned()],
+                    Response::Checkpoint(Some(json)),
+                )
             }
             Err(error) => {
                 let exit = Exit::of_class(error.class());
                 if worst != Exit::Tampered && (worst == Exit::Ok || exit == Exit::Tampered) {
                     worst = exit;
                 }
-                let text = error.to_string();
-                rows.push(
-                    vec![endpoint.clone(), String::new(), String::new(), text.clone()],
-                    json!({"endpoint": endpoint, "holds": false, "error": text}),
-                );
+                ([String::new(), String::new(), error.to_string()], Response::Error(error.to_string()))
             }
-        }
+        };
+
+        let holds = matches!(response, Response::Checkpoint(_));
+        rows.push(vec![endpoint.clone(), size, root, finding], ComparisonJson { endpoint, holds, response });
     }
+
     rows.print(arguments.output)?;
     Ok(worst)
 }

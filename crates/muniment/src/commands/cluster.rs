@@ -10,7 +10,8 @@ use muniment_admin::DrainCheck;
 use muniment_client::{Class, Client};
 use muniment_io::console;
 use muniment_proto::admin::v1::{CatchUp, GetStatusResponse, NodeState, NodeStatus, QuorumLost};
-use serde_json::json;
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::cli::RowsFormat;
 use crate::exit::Exit;
@@ -82,6 +83,21 @@ pub(crate) async fn run(client: &Client, command: ClusterCommand) -> anyhow::Res
     }
 }
 
+#[derive(Serialize)]
+struct StatusJson {
+    endpoint: String,
+    answered: bool,
+    #[serde(flatten)]
+    response: Response,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Response {
+    Status(Value),
+    Error(String),
+}
+
 async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<Exit> {
     let mut rows = Rows::new(COLUMNS);
     let mut failed = Vec::new();
@@ -96,14 +112,14 @@ async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<
                 // Protobuf's JSON omits an empty string, but scripts rely on this field with any build.
                 json["commit"] = status.commit.as_str().into();
                 let cells = cells(&endpoint, &status);
-                rows.push(cells, json!({"endpoint": endpoint, "answered": true, "status": json}));
+                rows.push(cells, StatusJson { endpoint, answered: true, response: Response::Status(json) });
             }
             Err(error) => {
                 let mut cells = vec![endpoint.clone(), String::new(), "no answer".to_owned()];
                 cells.resize(COLUMNS.len(), String::new());
                 rows.push(
                     cells,
-                    json!({"endpoint": endpoint, "answered": false, "error": error.to_string()}),
+                    StatusJson { endpoint, answered: false, response: Response::Error(error.to_string()) },
                 );
                 failed.push(error);
             }

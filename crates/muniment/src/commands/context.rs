@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use muniment_admin::{Certificate, founders};
 use muniment_client::contexts::{Context, ContextAuthority, Contexts, resolve};
 use muniment_io::{UsageError, console};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
@@ -221,6 +221,14 @@ fn authority(text: &str) -> ContextAuthority {
     ContextAuthority { trust_domain, ca }
 }
 
+#[derive(Serialize)]
+struct ContextJson<'a> {
+    name: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current: Option<bool>,
+    context: &'a Context,
+}
+
 fn list(contexts: &Contexts, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let mut rows = Rows::new(&["current", "name", "endpoints", "bureau"]);
     for (name, context) in &contexts.contexts {
@@ -229,7 +237,7 @@ fn list(contexts: &Contexts, arguments: &ListArguments) -> anyhow::Result<Exit> 
         let bureau = context.bureau.map_or_else(String::new, |bureau| bureau.to_string());
         rows.push(
             vec![mark.to_owned(), name.clone(), context.endpoints.join(" "), bureau],
-            json!({"name": name, "current": is_current, "context": context}),
+            ContextJson { name, current: Some(is_current), context },
         );
     }
     rows.print(arguments.output)?;
@@ -258,6 +266,7 @@ fn show(name: &str, context: &Context, arguments: &ShowArguments) -> anyhow::Res
     }
     lines.extend(context.trusted_member.clone().map(|domain| ("trusted member", domain)));
     lines.extend(context.short_receipts.then(|| ("receipts", "short".to_owned())));
-    print_one(arguments.output, &lines, &json!({"name": name, "context": context}))?;
+
+    print_one(arguments.output, &lines, &ContextJson { name, current: None, context })?;
     Ok(Exit::Ok)
 }

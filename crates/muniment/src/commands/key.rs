@@ -17,12 +17,12 @@ use muniment_core::{Kind, LeafIndex, Reason, UnixMillis, key_file, possession};
 use muniment_io::{UsageError, console, now, utc};
 use muniment_proto::submission::Level;
 use muniment_proto::v1::RecordFilter;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::Connection;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
-use crate::rows::print_one;
+use crate::rows::{print_leaf, print_one};
 use crate::{contexts, failure, secret};
 
 /// Commands for keys.
@@ -98,7 +98,7 @@ async fn revoke(client: &Client, arguments: RevokeArguments) -> anyhow::Result<E
     // Without a time, it takes effect when the ledger accepts it.
     let revoked = CertificateRevoked { fingerprint: fingerprint.to_vec(), ..Default::default() };
     let leaf = append(client, Body::CertificateRevoked(revoked)).await?;
-    print_one(arguments.output, &[("leaf", leaf.to_string())], &json!({"leaf": leaf.0}))?;
+    print_leaf(arguments.output, leaf)?;
     Ok(Exit::Ok)
 }
 
@@ -110,6 +110,14 @@ async fn append(client: &Client, body: Body) -> anyhow::Result<LeafIndex> {
 
 fn is_refused(error: &anyhow::Error) -> bool {
     failure::call(error).and_then(muniment_client::Error::reason) == Some(Reason::DecisionRefused)
+}
+
+#[derive(Serialize)]
+struct BoundJson {
+    leaf: u64,
+    key: PathBuf,
+    fingerprint: String,
+    valid_until: String,
 }
 
 async fn create_and_bind(
@@ -144,16 +152,16 @@ async fn create_and_bind(
         contexts.write(&file)?;
         console::note(format_args!("context {name} now uses this key"))?;
     }
-    let (fingerprint, until) =
-        (certificate.fingerprint.to_string(), utc(UnixMillis(certificate.valid.to_ms)));
-    let json = json!({"leaf": leaf.0, "key": out, "fingerprint": fingerprint, "valid_until": until});
+
+    let fingerprint = certificate.fingerprint.to_string();
+    let valid_until = utc(UnixMillis(certificate.valid.to_ms));
     let lines = [
         ("leaf", leaf.to_string()),
         ("key", out.display().to_string()),
-        ("fingerprint", fingerprint),
-        ("valid until", until),
+        ("fingerprint", fingerprint.clone()),
+        ("valid until", valid_until.clone()),
     ];
-    print_one(arguments.output, &lines, &json)?;
+    print_one(arguments.output, &lines, &BoundJson { leaf: leaf.0, key: out, fingerprint, valid_until })?;
     Ok(Exit::Ok)
 }
 

@@ -17,7 +17,7 @@ use muniment_reader::corrections::Corrected;
 use muniment_reader::{Bureaus, Corrections, OnFile as _, Result, Spooled};
 use prost::Message as _;
 use serde::ser::{Error as _, Serialize, SerializeSeq as _, Serializer};
-use serde_json::Value;
+use serde_json::{Value, to_value};
 use tempfile::SpooledTempFile;
 
 pub(super) use self::selection::Selection;
@@ -201,6 +201,16 @@ pub(crate) enum Beside<'a, 'b> {
     View(&'a RefCell<Evaluator<'b>>),
 }
 
+#[derive(serde::Serialize)]
+struct ListedJson {
+    #[serde(flatten)]
+    record: view::RecordJson,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    corrections: Option<Vec<Corrected>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    view: Option<Value>,
+}
+
 /// A listing with the names of its bureaus.
 pub(crate) struct Printer<'a, 'b> {
     listing: &'a Listing,
@@ -281,14 +291,13 @@ impl Printer<'_, '_> {
     }
 
     fn json(&self, record: &LedgerRecord) -> anyhow::Result<Value> {
-        let (mut json, (corrected, view)) = (view::json(record)?, self.beside(record));
-        if !matches!(self.beside, Beside::Nothing) {
-            json["corrections"] = serde_json::to_value(corrected)?;
-        }
-        if let Some(view) = view {
-            json["view"] = view.to_json(self.bureaus);
-        }
-        Ok(json)
+        let (corrected, view) = self.beside(record);
+
+        Ok(to_value(ListedJson {
+            record: view::json(record)?,
+            corrections: (!matches!(self.beside, Beside::Nothing)).then_some(corrected),
+            view: view.map(|view| view.to_json(self.bureaus)),
+        })?)
     }
 }
 

@@ -7,7 +7,7 @@ use muniment_io::console;
 use muniment_reader::Spool;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
-use serde_json::Value;
+use serde_json::{Value, to_value};
 
 use super::listing::print_json;
 use super::sheet;
@@ -27,14 +27,14 @@ impl<K: Ord + Sync> LongList<K> {
     }
 
     /// Calls the function that the format needs.
-    pub(super) fn push<E: From<muniment_reader::Error>>(
+    pub(super) fn push<J: Serialize, E: From<muniment_reader::Error>>(
         &mut self,
         key: K,
         cells: impl FnOnce() -> Vec<String>,
-        json: impl FnOnce() -> Result<Value, E>,
+        json: impl FnOnce() -> Result<J, E>,
     ) -> Result<(), E> {
-        let row = if self.format == RowsFormat::Json { json()? } else { cells().into() };
-        Ok(self.rows.get_mut().push(key, &row.to_string())?)
+        let row = if self.format == RowsFormat::Json { to_value(json()?) } else { to_value(cells()) };
+        Ok(self.rows.get_mut().push(key, &row.expect("a row has only text keys").to_string())?)
     }
 
     pub(super) fn print(&self, columns: &[&'static str]) -> anyhow::Result<()> {

@@ -15,13 +15,11 @@ use muniment_io::{UsageError, now, utc};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
-use serde_json::json;
 
 pub(crate) use self::create::run as create;
 use super::{key, proposal};
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
-use crate::rows::print_one;
 
 /// Commands of `muniment outside`.
 #[derive(Debug, Subcommand)]
@@ -163,8 +161,6 @@ async fn revoke_own(
     })?;
 
     let leaf = submitted.place.context("the response has no leaf index")?.leaf;
-    let state = format!("in effect since leaf {leaf}");
-    let json = json!({"leaf": leaf.0, "state": state, "proposal": null});
-    print_one(output, &[("leaf", leaf.to_string()), ("state", state)], &json)?;
-    Ok(Exit::Ok)
+    proposal::Vote { leaf: Some(leaf.0), state: format!("in effect since leaf {leaf}"), proposal: None }
+        .print(output)
 }

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, Subcommand};
+use muniment_admin::party_change::holdings;
 use muniment_client::Client;
 use muniment_core::parties::{ENTRIES_MAX, Entry, list_name};
 use muniment_core::v1::record::Body;
@@ -16,15 +17,14 @@ use muniment_io::shell::quote;
 use muniment_io::{UsageError, console};
 use muniment_proto::v1::count_holdings_request::Of;
 use muniment_reader::{Bureaus, Parties};
-use serde_json::json;
+use serde::Serialize;
 
-use super::listing::print_json;
 use super::{proposal, sheet};
 use crate::cli::RowsFormat;
 use crate::commands::stale;
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
-use muniment_admin::party_change::holdings;
+use crate::rows::print_sorted;
 
 /// The longest title in bytes, as for any vocabulary label.
 const TITLE_BYTES_MAX: usize = 256;
@@ -139,6 +139,15 @@ pub(crate) async fn run(client: &Client, command: PartyCommand) -> anyhow::Resul
     propose(client, (owner, &bureaus.name(owner)), &parties, list, output).await
 }
 
+#[derive(Serialize)]
+struct EntryJson<'a> {
+    name: &'a str,
+    title: &'a str,
+    bureau: u32,
+    suspended: bool,
+    leaf: Option<u64>,
+}
+
 fn print(bureaus: &Bureaus, parties: &Parties, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let only = arguments.owner.as_deref().map(|name| bureaus.find(name)).transpose()?;
     let lists = parties.bureaus().filter(|it| only.is_none_or(|only| only.0 == it.bureau));
@@ -147,13 +156,14 @@ fn print(bureaus: &Bureaus, parties: &Parties, arguments: &ListArguments) -> any
     let active: BTreeSet<&String> = active.map(|word| &word.code).collect();
     let entries = entries.filter(|(it, word)| !it.is_suspended || !active.contains(&word.code));
     if arguments.output == RowsFormat::Json {
-        let all = entries.map(|(it, word)| {
-            json!({
-                "name": word.code, "title": word.label, "bureau": it.bureau, "suspended": it.is_suspended,
-                "leaf": it.leaf_index,
-            })
+        let all = entries.map(|(list, word)| EntryJson {
+            name: &word.code,
+            title: &word.label,
+            bureau: list.bureau,
+            suspended: list.is_suspended,
+            leaf: list.leaf_index,
         });
-        print_json(&all.collect::<Vec<_>>())?;
+        print_sorted(&all.collect::<Vec<_>>())?;
         return Ok(Exit::Ok);
     }
     let rows = entries.map(|(it, word)| {

@@ -4,6 +4,7 @@ mod approve;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use muniment_admin::party_change::Change;
 use muniment_client::{Client, Error, LedgerRecord, Submitted};
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::roster::Standing;
@@ -17,7 +18,7 @@ use muniment_proto::submission::Level;
 use muniment_proto::v1::Proposal;
 use muniment_reader::Bureaus;
 use muniment_sharing::calendar::Exceptions;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::party::note_counting;
 use super::{calendar, rules_notice, view};
@@ -26,7 +27,6 @@ use crate::commands::stale;
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
 use crate::rows::{Rows, print_one};
-use muniment_admin::party_change::Change;
 
 /// Commands of `muniment proposal`. A bureau proposes with `record submit`, and approves by submitting the
 /// same body.
@@ -76,7 +76,7 @@ pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Re
                 }
                 _ => None,
             };
-            let exit = found.print(client, &summary, change, arguments.output)?;
+            let exit = found.print(client, summary, change, arguments.output)?;
             found.note_changed_days(client).await?;
             Ok(exit)
         }
@@ -95,6 +95,7 @@ pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Re
 }
 
 /// What a proposal does, for those who are asked to approve it.
+#[derive(Serialize)]
 struct Summary {
     /// The membership change, or else the record's kind. Invitations and cancellations have no separate kind.
     action: &'static str,
@@ -125,11 +126,18 @@ impl Summary {
         };
         Ok(Self { action, what })
     }
+}
 
-    fn to_json(&self, proposal: &Proposal, needed: u32, record: &Value) -> Value {
-        let Self { action, what } = self;
-        json!({"proposal": to_json(proposal, needed), "record": record, "action": action, "what": what})
-    }
+#[derive(Serialize)]
+struct ProposalJson {
+    proposal: Tally,
+    record: view::RecordJson,
+    #[serde(flatten)]
+    summary: Summary,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    party_list: Option<Change>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notice: Option<&'static str>,
 }
 
 /// A proposal and its first record, which is proven.
@@ -170,7 +178,7 @@ impl ProposalDetails {
     fn print(
         &self,
         client: &Client,
-        summary: &Summary,
+        summary: Summary,
         change: Option<Change>,
         output: OutputFormat,
     ) -> anyhow::Result<Exit> {
@@ -190,29 +198,27 @@ impl ProposalDetails {
             );
             lines.push(("approved by", text));
         }
-        let body = &record["record"][kind];
-        let document = self.record.record.as_ref().and_then(|it| MembershipDocument::of(it.body.as_ref()?));
-        let mut json = summary.to_json(&self.proposal, self.needed, &record);
-        if let Some(change) = change {
-            json["party_list"] = json!(change);
-            lines.extend(change.lines);
-        } else if let Some(Record { body: Some(Body::CalendarAdopted(proposed)), .. }) = &self.record.record {
-            lines.extend(calendar::in_words(&Exceptions::of(proposed)));
-        } else if document.is_none() {
-            lines.push(("content", serde_json::to_string_pretty(body)?));
-        }
-        // Also print the policy as text: in the JSON it is base64, which approvers cannot read.
+
         let body = self.record.record.as_ref().and_then(|record| record.body.as_ref());
+        if let Some(change) = &change {
+            lines.extend(change.lines.iter().cloned());
+        } else if let Some(Body::CalendarAdopted(proposed)) = body {
+            lines.extend(calendar::in_words(&Exceptions::of(proposed)));
+        } else if body.and_then(MembershipDocument::of).is_none() {
+            lines.push(("content", serde_json::to_string_pretty(&record.record[kind])?));
+        }
+
+        // Also print the policy as text: in the JSON it is base64, which approvers cannot read.
         if let Some(Body::PolicyAdopted(policy)) = body
             && let Ok(text) = std::str::from_utf8(&policy.document)
         {
             lines.push(("document", text.escape_debug().to_string().replace("\\n", "\n")));
         }
-        if let Some(notice) = body.and_then(rules_notice::of_proposal) {
-            lines.push(("notice", notice.to_owned()));
-            json["notice"] = notice.into();
-        }
-        print_one(output, &lines, &json)?;
+        let notice = body.and_then(rules_notice::of_proposal);
+        lines.extend(notice.map(|notice| ("notice", notice.to_owned())));
+
+        let proposal = Tally::of(&self.proposal, self.needed);
+        print_one(output, &lines, &ProposalJson { proposal, record, summary, party_list: change, notice })?;
         Ok(Exit::Ok)
     }
 }
@@ -236,7 +242,10 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
             bureaus.collect::<Vec<_>>().join(" "),
             summary.what.clone(),
         ];
-        rows.push(cells, summary.to_json(proposal, known.needed, &view::json(&record)?));
+
+        let proposal = Tally::of(proposal, known.needed);
+        let record = view::json(&record)?;
+        rows.push(cells, ProposalJson { proposal, record, summary, party_list: None, notice: None });
     }
     rows.print(arguments.output)?;
     Ok(Exit::Ok)
@@ -248,15 +257,21 @@ pub(super) async fn submit(client: &Client, body: Body, output: OutputFormat) ->
 }
 
 /// A record about the ledger that was submitted, and the state of its proposal.
-struct Vote {
-    leaf: LeafIndex,
-    state: String,
-    json: Value,
+#[derive(Serialize)]
+pub(super) struct Vote {
+    /// `None` if nothing was submitted.
+    pub(super) leaf: Option<u64>,
+    pub(super) state: String,
+    pub(super) proposal: Option<Tally>,
 }
 
 impl Vote {
-    fn print(self, output: OutputFormat) -> anyhow::Result<Exit> {
-        print_one(output, &[("leaf", self.leaf.to_string()), ("state", self.state)], &self.json)?;
+    fn leaf_text(&self) -> String {
+        self.leaf.map(|leaf| leaf.to_string()).unwrap_or_default()
+    }
+
+    pub(super) fn print(self, output: OutputFormat) -> anyhow::Result<Exit> {
+        print_one(output, &[("leaf", self.leaf_text()), ("state", self.state.clone())], &self)?;
         Ok(Exit::Ok)
     }
 }
@@ -271,12 +286,11 @@ async fn vote(client: &Client, body: Body) -> anyhow::Result<Vote> {
         |proposal: &&Proposal| proposal.approvals.iter().any(|approval| approval.leaf_index == leaf.0);
     let proposal = known.proposals.iter().find(has_leaf);
     let state = proposal.map_or_else(|| "withdrawn".to_owned(), |proposal| state(proposal, known.needed));
-    let json = json!({
-        "leaf": leaf.0,
-        "state": state,
-        "proposal": proposal.map(|proposal| to_json(proposal, known.needed)),
-    });
-    Ok(Vote { leaf, state, json })
+    Ok(Vote {
+        leaf: Some(leaf.0),
+        state,
+        proposal: proposal.map(|proposal| Tally::of(proposal, known.needed)),
+    })
 }
 
 /// Submits a record that has only a body and the current time.
@@ -300,17 +314,27 @@ fn name(client: &Client, number: u32) -> String {
     member.map_or_else(|| number.to_string(), |member| member.code.clone())
 }
 
-fn to_json(proposal: &Proposal, needed: u32) -> Value {
-    let approvals = proposal.approvals.iter().map(|approval| {
-        json!({
-            "bureau": approval.bureau,
-            "leaf": approval.leaf_index,
-            "accepted_at": utc(UnixMillis(approval.accepted_at_ms)),
-        })
-    });
-    json!({
-        "adopted_leaf": proposal.adopted_leaf_index,
-        "needed": needed,
-        "approvals": approvals.collect::<Vec<_>>(),
-    })
+#[derive(Serialize)]
+pub(super) struct Tally {
+    adopted_leaf: Option<u64>,
+    needed: u32,
+    approvals: Vec<Approval>,
+}
+
+#[derive(Serialize)]
+struct Approval {
+    bureau: u32,
+    leaf: u64,
+    accepted_at: String,
+}
+
+impl Tally {
+    fn of(proposal: &Proposal, needed: u32) -> Self {
+        let approvals = proposal.approvals.iter().map(|approval| Approval {
+            bureau: approval.bureau,
+            leaf: approval.leaf_index,
+            accepted_at: utc(UnixMillis(approval.accepted_at_ms)),
+        });
+        Self { adopted_leaf: proposal.adopted_leaf_index, needed, approvals: approvals.collect() }
+    }
 }

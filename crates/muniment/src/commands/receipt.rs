@@ -6,11 +6,12 @@ use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::LeafIndex;
 use muniment_io::console;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
+use crate::rows::print_sorted;
 
 /// Commands of `muniment receipt`.
 #[derive(Debug, Subcommand)]
@@ -35,6 +36,18 @@ pub(crate) struct GetArguments {
     output: OutputFormat,
 }
 
+#[derive(Serialize)]
+struct ReceiptJson<'a> {
+    leaf: u64,
+    verified: bool,
+    record_digest: String,
+    withheld: bool,
+    submitter: Option<&'a str>,
+    checkpoint_size: u64,
+    checkpoint_root: String,
+    receipt: &'a str,
+}
+
 pub(crate) async fn run(client: &Client, command: ReceiptCommand) -> anyhow::Result<Exit> {
     let ReceiptCommand::Get(arguments) = command;
     let receipt = client.receipt(LeafIndex(arguments.leaf)).await?;
@@ -48,17 +61,16 @@ pub(crate) async fn run(client: &Client, command: ReceiptCommand) -> anyhow::Res
         OutputFormat::Table => console::result(text.strip_suffix('\n').unwrap_or(&text))?,
         OutputFormat::Json => {
             let proven = &receipt.proven;
-            let json = json!({
-                "leaf": proven.index.0,
-                "verified": true,
-                "record_digest": proven.record_digest.to_string(),
-                "withheld": proven.body_withheld,
-                "submitter": proven.submitter,
-                "checkpoint_size": proven.checkpoint.size.0,
-                "checkpoint_root": proven.checkpoint.root.to_string(),
-                "receipt": text,
-            });
-            console::result(serde_json::to_string_pretty(&json)?)?;
+            print_sorted(&ReceiptJson {
+                leaf: proven.index.0,
+                verified: true,
+                record_digest: proven.record_digest.to_string(),
+                withheld: proven.body_withheld,
+                submitter: proven.submitter.as_deref(),
+                checkpoint_size: proven.checkpoint.size.0,
+                checkpoint_root: proven.checkpoint.root.to_string(),
+                receipt: &text,
+            })?;
         }
     }
     console::note(format_args!(

@@ -30,7 +30,7 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 pub(crate) use example::example;
 pub(super) use import::{advice as import_advice, read_ledger_inputs};
-pub(super) use write::{Outcome, submit_prepared};
+pub(super) use write::{Outcome, OutcomeJson, submit_prepared};
 
 /// The longest server name that a record accepts.
 const TERMINAL_BYTES_MAX: usize = 64;

@@ -14,10 +14,11 @@ use muniment_proto::submission::Level;
 use muniment_reader::words::time;
 use muniment_sharing::{Draft, RefusalKind, Sharing};
 use prost::Message as _;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::long_list::LongList;
-use super::record::{Outcome, submit_prepared};
+use super::record::{Outcome, OutcomeJson, submit_prepared};
 use super::stale;
 use super::submission::Origin;
 use crate::exit::Exit;
@@ -43,6 +44,16 @@ pub(super) struct Writing {
     output: OutputFormat,
 }
 
+#[derive(Serialize)]
+struct WrittenJson<'a> {
+    /// `None` in a dry run.
+    #[serde(flatten)]
+    result: Option<&'a OutcomeJson>,
+    dry_run: bool,
+    record: Value,
+    warnings: &'a [String],
+}
+
 impl Writing {
     /// Submits a draft, which `lines` describe. `noun` says what its leaf then stands for, such as `grant`.
     pub(super) async fn write(
@@ -64,20 +75,20 @@ impl Writing {
             ));
         }
 
-        let print = |outcome: String, record: &Record, mut json: Value| {
-            json["dry_run"] = self.dry_run.into();
-            json["record"] = proto_json::to_json("muniment.v1.Record", record)?;
-            json["warnings"] = json!(warnings);
+        let print = |outcome: String, record: &Record, result: Option<&OutcomeJson>| {
+            let record = proto_json::to_json("muniment.v1.Record", record)?;
+            let json = WrittenJson { result, dry_run: self.dry_run, record, warnings: &warnings };
 
             let mut all = [&[("recorded", outcome)][..], &lines].concat();
-            replace_predicted_flags(&mut all, &json);
+            if let Some(result) = result {
+                replace_predicted_flags(&mut all, &result.flags);
+            }
             print_one(self.output, &all, &json)?;
             Ok(warnings.iter().try_for_each(|warning| console::note(format_args!("note: {warning}")))?)
         };
 
         if self.dry_run {
-            return print("nothing, because this is a dry run".to_owned(), &record, json!({}))
-                .map(|()| Exit::Ok);
+            return print("nothing, because this is a dry run".to_owned(), &record, None).map(|()| Exit::Ok);
         }
 
         let print_result = |Outcome { submission, lines: result, json }: &Outcome<'_>| {
@@ -99,7 +110,7 @@ impl Writing {
             let flagged = flags.map(|(_, flags)| format!(", flagged {flags}")).unwrap_or_default();
             let sent = Record::decode(&submission.prepared.record.bytes[..])?;
             let record = Record { occurred_at: sent.occurred_at, body: sent.body, ..record.clone() };
-            print(format!("as {noun} {}{flagged}", json["leaf"]), &record, json.clone())
+            print(format!("as {noun} {}{flagged}", Value::from(json.leaf)), &record, Some(json))
         };
 
         let origin = if is_dated { Origin::Dated } else { Origin::Undated };
@@ -110,11 +121,10 @@ impl Writing {
 }
 
 /// Shows the flags of a submission's result. A check cannot predict those that depend on the record's IDs.
-fn replace_predicted_flags(lines: &mut Lines, result: &Value) {
-    let Some(codes) = result["flags"].as_array() else { return };
+fn replace_predicted_flags(lines: &mut Lines, codes: &[String]) {
     let Some((_, text)) = lines.iter_mut().find(|(name, _)| *name == "flags") else { return };
 
-    let flags = codes.iter().filter_map(Value::as_str).filter_map(Flag::from_code);
+    let flags = codes.iter().filter_map(|code| Flag::from_code(code));
     *text = super::flags_in_words(flags.fold(Verdict::NONE, Verdict::with));
 }
 

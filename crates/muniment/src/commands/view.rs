@@ -1,5 +1,6 @@
 //! Formats ledger data as table cells and as JSON.
 
+use muniment_admin::outside::Request;
 use muniment_client::LedgerRecord;
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::v1::record::Body;
@@ -7,12 +8,12 @@ use muniment_core::v1::{CertificateBound, LicenceIssued, Outcome, Record, Role};
 use muniment_core::{Flag, Judged, Kind, Nature, Stub, UnixMillis, Verdict, parties};
 use muniment_io::utc;
 use muniment_reader::Bureaus;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::period::{is_open_ended, span};
 use super::query::period_in_words;
 use crate::proto_json;
-use muniment_admin::outside::Request;
 pub(crate) use muniment_core::terms::cited;
 pub(crate) use muniment_reader::words::{flags, kind_name, meaning};
 
@@ -46,25 +47,45 @@ fn when(record: &LedgerRecord) -> String {
     format!("{}{until} {}", from.format("%Y-%m-%d %H:%M:%S"), from.format("%:z"))
 }
 
-pub(super) fn json(record: &LedgerRecord) -> anyhow::Result<Value> {
+#[derive(Serialize)]
+pub(super) struct RecordJson {
+    leaf: u64,
+    kind: &'static str,
+    submitter: u32,
+    accepted_at: String,
+    accepted_at_ms: u64,
+    occurred_at: String,
+    occurred_at_ms: u64,
+    flags: Vec<String>,
+    verdict_bits: u64,
+    rules: u8,
+    withheld: bool,
+    record_digest: String,
+    included_in: Option<u64>,
+    /// Null if it is withheld, or the ledger wrote it.
+    pub(super) record: Value,
+}
+
+pub(super) fn json(record: &LedgerRecord) -> anyhow::Result<RecordJson> {
     let body = record.record.as_ref().map(|record| proto_json::to_json("muniment.v1.Record", record));
     let stub = &record.stub;
-    Ok(json!({
-        "leaf": record.leaf.0,
-        "kind": kind_name(stub.kind),
-        "submitter": stub.submitter.0,
-        "accepted_at": utc(stub.accepted_at),
-        "accepted_at_ms": stub.accepted_at.0,
-        "occurred_at": utc(stub.occurred_at),
-        "occurred_at_ms": stub.occurred_at.0,
-        "flags": flags(stub.verdict),
-        "verdict_bits": stub.verdict.0,
-        "rules": stub.rules.0,
-        "withheld": record.is_withheld(),
-        "record_digest": record.record_digest.to_string(),
-        "included_in": record.included_in.map(|size| size.0),
-        "record": body.transpose()?,
-    }))
+
+    Ok(RecordJson {
+        leaf: record.leaf.0,
+        kind: kind_name(stub.kind),
+        submitter: stub.submitter.0,
+        accepted_at: utc(stub.accepted_at),
+        accepted_at_ms: stub.accepted_at.0,
+        occurred_at: utc(stub.occurred_at),
+        occurred_at_ms: stub.occurred_at.0,
+        flags: flags(stub.verdict),
+        verdict_bits: stub.verdict.0,
+        rules: stub.rules.0,
+        withheld: record.is_withheld(),
+        record_digest: record.record_digest.to_string(),
+        included_in: record.included_in.map(|size| size.0),
+        record: body.transpose()?.unwrap_or_default(),
+    })
 }
 
 /// The codes of a verdict's flags, with the meanings of those that this build knows.

@@ -8,8 +8,11 @@ use muniment_client::{Class, Client, LedgerRecord};
 use muniment_core::UnixMillis;
 use muniment_findings::{Evaluator, Finding, View};
 use muniment_io::console;
+use muniment_reader::corrections::Corrected;
 use muniment_reader::words::MAY_BE_DECIDED;
 use muniment_reader::{Bureaus, Ledger, Proof};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::listing::{Beside, Listing};
 use super::stale;
@@ -115,19 +118,24 @@ fn or_warn<T>(read: muniment_reader::Result<T>) -> anyhow::Result<Option<T>> {
     }
 }
 
-/// The lines of `record get` and `record explain`, and their JSON fields `corrections` and `view`.
-pub(super) fn add(
-    view: Option<&(View, Bureaus)>,
+/// Both are null if the record's view could not be read.
+#[derive(Default, Serialize)]
+pub(super) struct MeaningJson<'a> {
+    corrections: Option<&'a [Corrected]>,
+    view: Option<Value>,
+}
+
+/// Adds a record's meaning to the lines of `record get` and `record explain`, and returns it for their JSON.
+pub(super) fn describe<'a>(
+    view: Option<&'a (View, Bureaus)>,
     lines: &mut Vec<(&'static str, String)>,
-    json: &mut serde_json::Value,
-) {
-    json["corrections"] = serde_json::json!(view.map(|(view, _)| &view.corrections));
-    json["view"] = view.map(|(view, bureaus)| view.to_json(bureaus)).into();
-    if let Some((view, bureaus)) = view {
-        lines.extend(view.corrections.iter().map(|it| ("corrected", it.to_string())));
-        lines.extend(view.in_words(bureaus).into_iter().map(|it| ("meaning", it)));
-        if view.findings.iter().any(Finding::is_uncertain) {
-            lines.push(("uncertain", MAY_BE_DECIDED.to_owned()));
-        }
+) -> MeaningJson<'a> {
+    let Some((view, bureaus)) = view else { return MeaningJson::default() };
+
+    lines.extend(view.corrections.iter().map(|correction| ("corrected", correction.to_string())));
+    lines.extend(view.in_words(bureaus).into_iter().map(|text| ("meaning", text)));
+    if view.findings.iter().any(Finding::is_uncertain) {
+        lines.push(("uncertain", MAY_BE_DECIDED.to_owned()));
     }
+    MeaningJson { corrections: Some(&view.corrections), view: Some(view.to_json(bureaus)) }
 }

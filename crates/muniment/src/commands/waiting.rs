@@ -161,7 +161,7 @@ impl Rows {
         }
 
         let cells = || row.cells(self.format == RowsFormat::Csv);
-        self.list.push(position, cells, || Ok(serde_json::json!(row)))
+        self.list.push(position, cells, || Ok(row))
     }
 }
 

@@ -11,7 +11,7 @@ use muniment_evidence::read_answer_lines;
 use muniment_io::{console, utc};
 use muniment_reader::{Bureaus, Corrections};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::{Value, to_value};
 
 use super::basis::Basis;
 use super::trusted::Trusted;
@@ -22,7 +22,7 @@ use crate::commands::{licence_caveat, query};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::proto_json;
-use crate::rows::print_one;
+use crate::rows::print_lines;
 
 /// What a saved answer says about corrections.
 const CORRECTIONS: &str = "only those among the answer's records are shown; later ones, and those that do not match \
@@ -37,7 +37,8 @@ pub(super) fn is_answer(start: &[u8]) -> bool {
     text.starts_with(title) || start.len() > RECEIPT_BYTES_MAX && title.starts_with(text)
 }
 
-#[derive(Serialize)]
+/// The records are streamed, so this is printed in the order of its fields. Its parts are sorted, as values.
+#[derive(Default, Serialize)]
 struct Report<'a> {
     outcome: &'a str,
     failed_step: Option<&'a str>,
@@ -70,16 +71,14 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
     let answer = match read.and_then(|()| verifier.finish()) {
         Ok(answer) => answer,
         Err(AnswerFailure { step, outcome, reason }) => {
-            let (failed_step, name) = (Some(step), outcome.name());
+            let name = outcome.name();
             if is_json {
                 print_json(&Report {
                     outcome: name,
-                    failed_step,
+                    failed_step: Some(step),
                     reason: Some(&reason),
-                    answer: None,
-                    records: None,
                     trust_file_sha256,
-                    basis: None,
+                    ..Report::default()
                 })?;
             } else {
                 let (label, file) = trusted.file_line();
@@ -103,15 +102,13 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
     let shown = listing.printer(&bureaus, Beside::Corrections(&corrections));
     let basis = Basis::new(trusted, &answer.checkpoint().members, &[]);
     if is_json {
-        let (answer, records) = (Some(to_json(&answer, count, withheld)?), Some(shown));
         print_json(&Report {
             outcome: "verified",
-            failed_step: None,
-            reason: None,
-            answer,
-            records,
+            answer: Some(to_value(to_json(&answer, count, withheld)?)?),
+            records: Some(shown),
             trust_file_sha256,
-            basis: Some(basis.to_json()),
+            basis: Some(to_value(basis.to_json())?),
+            ..Report::default()
         })?;
     } else {
         shown.print(RowsFormat::Table)?;
@@ -120,7 +117,7 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
         let mut lines = describe(&answer, &muniment_reader::words::records(count, withheld));
         lines.extend(caveat.map(|text| ("licences", text.to_owned())));
         lines.extend(basis.lines());
-        print_one(output, &lines, &Value::Null)?;
+        print_lines(&lines)?;
         console::result("verified")?;
     }
     Ok(Exit::Ok)
@@ -153,18 +150,36 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
     lines
 }
 
-pub(super) fn to_json(answer: &AnswerVerifier, count: usize, withheld: usize) -> anyhow::Result<Value> {
+#[derive(Serialize)]
+pub(super) struct AnswerJson<'a> {
+    origin: &'a str,
+    size: u64,
+    cosigned_at: String,
+    question: Value,
+    count: usize,
+    withheld: usize,
+    signed_by: Vec<&'a str>,
+    signers_needed: u32,
+    misses_confidential: bool,
+    rests_on_old_keys: bool,
+}
+
+pub(super) fn to_json(
+    answer: &AnswerVerifier,
+    count: usize,
+    withheld: usize,
+) -> anyhow::Result<AnswerJson<'_>> {
     let valid = answer.checkpoint();
-    Ok(json!({
-        "origin": valid.checkpoint.body.origin,
-        "size": valid.checkpoint.body.size.0,
-        "cosigned_at": cosigned_by(answer),
-        "question": proto_json::to_json("muniment.v1.Question", answer.question())?,
-        "count": count,
-        "withheld": withheld,
-        "signed_by": answer.signers().collect::<Vec<_>>(),
-        "signers_needed": valid.members.q,
-        "misses_confidential": answer.question().misses_confidential(),
-        "rests_on_old_keys": valid.rests_on_old_keys,
-    }))
+    Ok(AnswerJson {
+        origin: &valid.checkpoint.body.origin,
+        size: valid.checkpoint.body.size.0,
+        cosigned_at: cosigned_by(answer),
+        question: proto_json::to_json("muniment.v1.Question", answer.question())?,
+        count,
+        withheld,
+        signed_by: answer.signers().collect(),
+        signers_needed: valid.members.q,
+        misses_confidential: answer.question().misses_confidential(),
+        rests_on_old_keys: valid.rests_on_old_keys,
+    })
 }

@@ -13,9 +13,9 @@ use muniment_core::conflict::Conflict;
 use muniment_core::members::{Member, MemberList};
 use muniment_core::receipt::Receipt;
 use muniment_core::verify::{Outcome, Verification};
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::trusted::{Line, Trusted, key_lines, quorum};
+use super::trusted::{Line, ListJson, Trusted, key_lines, quorum};
 
 /// What a reader must compare with the real ledger's values.
 pub(super) struct Basis<'a> {
@@ -26,6 +26,15 @@ pub(super) struct Basis<'a> {
     earlier: Vec<&'a MemberList>,
     /// The key that signed a receipt's admission, in base64.
     submitter_key: Option<String>,
+}
+
+#[derive(Serialize)]
+pub(super) struct BasisJson {
+    ledger_id: String,
+    signing: ListJson,
+    handovers_from_epoch: Option<u64>,
+    earlier: Vec<ListJson>,
+    admission_key: Option<String>,
 }
 
 impl<'a> Basis<'a> {
@@ -94,14 +103,13 @@ impl<'a> Basis<'a> {
         lines
     }
 
-    pub(super) fn to_json(&self) -> Value {
-        let Self { trusted, signing, earlier, submitter_key } = self;
-        json!({
-            "ledger_id": trusted.file.ledger_id.to_string(),
-            "signing": trusted.list_json(signing),
-            "handovers_from_epoch": self.handovers_from(),
-            "earlier": earlier.iter().map(|list| trusted.list_json(list)).collect::<Vec<_>>(),
-            "admission_key": submitter_key,
-        })
+    pub(super) fn to_json(&self) -> BasisJson {
+        BasisJson {
+            ledger_id: self.trusted.file.ledger_id.to_string(),
+            signing: self.trusted.list_json(self.signing),
+            handovers_from_epoch: self.handovers_from(),
+            earlier: self.earlier.iter().map(|list| self.trusted.list_json(list)).collect(),
+            admission_key: self.submitter_key.clone(),
+        }
     }
 }

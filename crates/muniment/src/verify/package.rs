@@ -14,19 +14,18 @@ use muniment_evidence::{
 };
 use muniment_io::draft::Draft;
 use muniment_io::{UsageError, console, now, utc};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::answer;
 use super::trusted::{Line, Trusted, quorum};
 use crate::cli::VerifyArguments;
-use crate::commands::listing::print_json;
 use crate::commands::{licence_caveat, query};
 use crate::exit::Exit;
 use crate::failure;
 use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
 use crate::progress_bar::Bar;
-use crate::rows::print_one;
+use crate::rows::{print_lines, print_sorted};
 
 /// Reads the value of `--ledger-id`.
 pub(crate) fn ledger_id(text: &str) -> Result<LedgerId, &'static str> {
@@ -61,17 +60,16 @@ pub(super) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
     let fault = verified.as_ref().map_or_else(|fault| Some(fault.clone()), Package::undecided);
     let outcome = fault.as_ref().map_or(Outcome::Verified, |fault| fault.outcome);
     if arguments.output == OutputFormat::Json {
-        let (reason, package) = (fault.map(|it| it.reason), verified.ok().as_ref().map(to_json).transpose()?);
-        print_json(&json!({
-            "outcome": outcome.name(),
-            "reason": reason,
-            "package": package,
-            "trust_file_sha256": trusted.map(|it| it.sha256.to_string()),
-        }))?;
+        print_sorted(&VerificationJson {
+            outcome: outcome.name(),
+            reason: fault.map(|fault| fault.reason),
+            package: verified.as_ref().ok().map(to_json).transpose()?,
+            trust_file_sha256: trusted.map(|trusted| trusted.sha256.to_string()),
+        })?;
     } else {
         let mut lines = verified.as_ref().map(describe).unwrap_or_default();
         lines.extend(trusted.as_ref().map(Trusted::file_line));
-        print_one(OutputFormat::Table, &lines, &Value::Null)?;
+        print_lines(&lines)?;
         let reason = fault.map(|fault| format!(": {fault}")).unwrap_or_default();
         console::result(format_args!("{}{reason}", outcome.name()))?;
     }
@@ -119,8 +117,8 @@ fn write_report(page: Draft, verified: &Result<Package, Fault>, bar: &Bar) -> an
 /// Prints what a package proves.
 pub(crate) fn print(package: &Package, output: OutputFormat) -> anyhow::Result<()> {
     match output {
-        OutputFormat::Json => Ok(print_json(&to_json(package)?)?),
-        OutputFormat::Table => print_one(output, &describe(package), &Value::Null),
+        OutputFormat::Json => print_sorted(&to_json(package)?),
+        OutputFormat::Table => print_lines(&describe(package)),
     }
 }
 
@@ -199,57 +197,123 @@ fn stamp(stamping: &Stamping) -> String {
     }
 }
 
-fn to_json(package: &Package) -> anyhow::Result<Value> {
+#[derive(Serialize)]
+struct VerificationJson<'a> {
+    outcome: &'a str,
+    reason: Option<String>,
+    package: Option<PackageJson<'a>>,
+    trust_file_sha256: Option<String>,
+}
+
+#[derive(Serialize)]
+struct PackageJson<'a> {
+    origin: &'a str,
+    suite: &'a str,
+    ledger_id: String,
+    epoch: u64,
+    manifest: &'a str,
+    answer: Option<answer::AnswerJson<'a>>,
+    records: Vec<RecordJson>,
+    stamps: Vec<StampJson<'a>>,
+    signatures: Vec<SignatureJson<'a>>,
+    other_files: &'a [String],
+    other_file_count: usize,
+    line_ends_changed: bool,
+    names: Vec<NameJson<'a>>,
+    rests_on_old_keys: bool,
+}
+
+#[derive(Serialize)]
+struct SignatureJson<'a> {
+    file: &'a str,
+    verified: bool,
+}
+
+#[derive(Serialize)]
+struct NameJson<'a> {
+    bureau: u32,
+    name: &'a str,
+    leaves: Vec<u64>,
+}
+
+fn to_json(package: &Package) -> anyhow::Result<PackageJson<'_>> {
     let founding = package.roster.founding();
     let withheld = package.records.values().filter(|row| row.is_match && row.is_withheld).count();
-    let answer = package.answer.as_ref().map(|it| answer::to_json(it, package.matches(), withheld));
+    let answer = package.answer.as_ref().map(|answer| answer::to_json(answer, package.matches(), withheld));
     let unlisted = package.unlisted();
-    let signatures = unlisted.signatures.iter().map(|name| json!({"file": name, "verified": false}));
-    let names = package.bureaus.agreements.iter().map(|it| {
-        json!({"bureau": it.bureau.0, "name": it.name, "leaves": it.leaves.iter().map(|leaf| leaf.0).collect::<Value>()})
+    let names = package.bureaus.agreements.iter().map(|agreement| NameJson {
+        bureau: agreement.bureau.0,
+        name: &agreement.name,
+        leaves: agreement.leaves.iter().map(|leaf| leaf.0).collect(),
     });
-    Ok(json!({
-        "origin": founding.origin,
-        "suite": founding.suite.name(),
-        "ledger_id": founding.ledger_id().to_string(),
-        "epoch": package.roster.epoch(),
-        "manifest": package.digest(),
-        "answer": answer.transpose()?,
-        "records": package.records.iter().map(record_json).collect::<Value>(),
-        "stamps": package.stamps.iter().map(stamp_json).collect::<Value>(),
-        "signatures": signatures.collect::<Value>(),
-        "other_files": unlisted.others,
-        "other_file_count": unlisted.other_count,
-        "line_ends_changed": package.has_other_line_ends(),
-        "names": names.collect::<Value>(),
-        "rests_on_old_keys": package.rests_on_old_keys,
-    }))
-}
 
-fn record_json((leaf, row): (&LeafIndex, &Row)) -> Value {
-    json!({
-        "leaf": leaf.0,
-        "matches": row.is_match,
-        "proves_name": row.is_name,
-        "withheld": row.is_withheld,
-        "checkpoint_size": row.checkpoint.0,
-        "corrected_by": row.corrected_by.iter().map(|leaf| leaf.0).collect::<Value>(),
+    Ok(PackageJson {
+        origin: &founding.origin,
+        suite: founding.suite.name(),
+        ledger_id: founding.ledger_id().to_string(),
+        epoch: package.roster.epoch(),
+        manifest: package.digest(),
+        answer: answer.transpose()?,
+        records: package.records.iter().map(record_json).collect(),
+        stamps: package.stamps.iter().map(stamp_json).collect(),
+        signatures: unlisted.signatures.iter().map(|file| SignatureJson { file, verified: false }).collect(),
+        other_files: &unlisted.others,
+        other_file_count: unlisted.other_count,
+        line_ends_changed: package.has_other_line_ends(),
+        names: names.collect(),
+        rests_on_old_keys: package.rests_on_old_keys,
     })
 }
 
-fn stamp_json((size, stamping): (&TreeSize, &Stamping)) -> Value {
+#[derive(Serialize)]
+struct RecordJson {
+    leaf: u64,
+    matches: bool,
+    proves_name: bool,
+    withheld: bool,
+    checkpoint_size: u64,
+    corrected_by: Vec<u64>,
+}
+
+fn record_json((leaf, row): (&LeafIndex, &Row)) -> RecordJson {
+    RecordJson {
+        leaf: leaf.0,
+        matches: row.is_match,
+        proves_name: row.is_name,
+        withheld: row.is_withheld,
+        checkpoint_size: row.checkpoint.0,
+        corrected_by: row.corrected_by.iter().map(|leaf| leaf.0).collect(),
+    }
+}
+
+#[derive(Serialize)]
+struct StampJson<'a> {
+    checkpoint_size: u64,
+    verified: bool,
+    opaque: bool,
+    time: Option<String>,
+    accuracy_ms: Option<u64>,
+    serial: Option<&'a String>,
+    policy: Option<&'a String>,
+    certificate_valid_until: Option<String>,
+    refusal: Option<&'a String>,
+    authority: Option<&'a String>,
+    ca_sha256: Option<&'a String>,
+}
+
+fn stamp_json<'a>((size, stamping): (&TreeSize, &'a Stamping)) -> StampJson<'a> {
     let stamp = if let Stamping::Verified(stamp) = stamping { Some(stamp) } else { None };
-    json!({
-        "checkpoint_size": size.0,
-        "verified": stamp.is_some(),
-        "opaque": *stamping == Stamping::Opaque,
-        "time": stamp.map(|it| utc(it.time)),
-        "accuracy_ms": stamp.and_then(|it| it.accuracy_ms),
-        "serial": stamp.map(|it| &it.serial),
-        "policy": stamp.map(|it| &it.policy),
-        "certificate_valid_until": stamp.map(|it| utc(it.valid_until)),
-        "refusal": if let Stamping::Refused(fault) = stamping { Some(&fault.reason) } else { None },
-        "authority": stamp.map(|it| &it.authority),
-        "ca_sha256": stamp.map(|it| &it.ca_sha256),
-    })
+    StampJson {
+        checkpoint_size: size.0,
+        verified: stamp.is_some(),
+        opaque: *stamping == Stamping::Opaque,
+        time: stamp.map(|stamp| utc(stamp.time)),
+        accuracy_ms: stamp.and_then(|stamp| stamp.accuracy_ms),
+        serial: stamp.map(|stamp| &stamp.serial),
+        policy: stamp.map(|stamp| &stamp.policy),
+        certificate_valid_until: stamp.map(|stamp| utc(stamp.valid_until)),
+        refusal: if let Stamping::Refused(fault) = stamping { Some(&fault.reason) } else { None },
+        authority: stamp.map(|stamp| &stamp.authority),
+        ca_sha256: stamp.map(|stamp| &stamp.ca_sha256),
+    }
 }

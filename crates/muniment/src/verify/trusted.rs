@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use muniment_core::members::{Member, MemberList};
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
 use muniment_core::{Hash, Suite};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::{bounded, cleaned};
 use crate::exit::Exit;
@@ -24,6 +24,31 @@ pub(super) struct Trusted {
     pub(super) file: TrustFile,
     /// The SHA-256 of the bytes as they were read, as `sha256sum` prints it.
     pub(super) sha256: Hash,
+}
+
+#[derive(Serialize)]
+struct TrustJson<'a> {
+    origin: &'a str,
+    suite: &'a str,
+    ledger_id: String,
+    trust_file_sha256: String,
+    epochs: Vec<ListJson>,
+}
+
+#[derive(Serialize)]
+pub(super) struct ListJson {
+    epoch: u64,
+    digest: String,
+    q: u32,
+    members: Vec<MemberJson>,
+}
+
+#[derive(Serialize)]
+struct MemberJson {
+    bureau: u32,
+    code: String,
+    cosigning_key: String,
+    admission_key: String,
 }
 
 impl Trusted {
@@ -52,21 +77,20 @@ impl Trusted {
         ("member list", format!("epoch {}: {}", list.epoch, list.digest(self.file.suite)))
     }
 
-    pub(super) fn list_json(&self, list: &MemberList) -> Value {
-        let member = |member: &Member| {
-            json!({
-                "bureau": member.number.0,
-                "code": member.code,
-                "cosigning_key": member.cosigning_key.to_string(),
-                "admission_key": STANDARD.encode(member.admission_key),
-            })
+    pub(super) fn list_json(&self, list: &MemberList) -> ListJson {
+        let member = |member: &Member| MemberJson {
+            bureau: member.number.0,
+            code: member.code.clone(),
+            cosigning_key: member.cosigning_key.to_string(),
+            admission_key: STANDARD.encode(member.admission_key),
         };
-        json!({
-            "epoch": list.epoch,
-            "digest": list.digest(self.file.suite).to_string(),
-            "q": list.q,
-            "members": list.members.iter().map(member).collect::<Vec<_>>(),
-        })
+
+        ListJson {
+            epoch: list.epoch,
+            digest: list.digest(self.file.suite).to_string(),
+            q: list.q,
+            members: list.members.iter().map(member).collect(),
+        }
     }
 }
 
@@ -95,13 +119,14 @@ pub(crate) fn show(path: &Path, output: OutputFormat) -> anyhow::Result<Exit> {
             ("admission key", format!("{code} {}", STANDARD.encode(admission_key)))
         }));
     }
-    let json = json!({
-        "origin": origin,
-        "suite": suite.name(),
-        "ledger_id": ledger_id.to_string(),
-        "trust_file_sha256": trusted.sha256.to_string(),
-        "epochs": epochs.iter().map(|list| trusted.list_json(list)).collect::<Vec<_>>(),
-    });
+
+    let json = TrustJson {
+        origin,
+        suite: suite.name(),
+        ledger_id: ledger_id.to_string(),
+        trust_file_sha256: trusted.sha256.to_string(),
+        epochs: epochs.iter().map(|list| trusted.list_json(list)).collect(),
+    };
     print_one(output, &lines, &json)?;
     Ok(Exit::Ok)
 }

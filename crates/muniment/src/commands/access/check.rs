@@ -9,13 +9,14 @@ use muniment_io::{console, utc};
 use muniment_proto::v1::check_access_request::Access;
 use muniment_proto::v1::{AuthorisationState, CheckAccessRequest};
 use muniment_sharing::access::{Citation, TypedAccess};
-use serde_json::json;
+use serde::Serialize;
+use serde_json::Value;
 
 use super::arguments::AccessArguments;
 use super::describe;
 use super::literal::Literal;
-use crate::commands::view::{self, meaning};
-use crate::commands::{sharing, stale};
+use crate::commands::view::meaning;
+use crate::commands::{sharing, stale, view};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::proto_json;
@@ -42,6 +43,26 @@ pub(crate) struct CheckArguments {
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
+}
+
+#[derive(Serialize)]
+struct CheckJson {
+    covered: bool,
+    access: Value,
+    purpose_checked: bool,
+    purpose_missing: bool,
+    flags: Vec<String>,
+    flags_judged: Option<Vec<String>>,
+    rules: u32,
+    judged_at: String,
+    judged_at_ms: u64,
+    record_time: Option<TimeJson>,
+}
+
+#[derive(Serialize)]
+struct TimeJson {
+    from_ms: u64,
+    until_ms: u64,
 }
 
 pub(super) async fn run(client: &Client, arguments: CheckArguments) -> anyhow::Result<Exit> {
@@ -134,8 +155,6 @@ async fn check_and_print(
     }
 
     let claimed = is_current.then(|| Time::at(UnixMillis(response.judged_at_ms)));
-    let record_time = claimed.map(|time| json!({"from_ms": time.from_ms, "until_ms": time.until_ms}));
-
     let judged_at = utc(UnixMillis(response.judged_at_ms));
     let flags = view::flags(verdict);
     let rules = u8::try_from(response.rules).map_or(RulesVersion(0), RulesVersion);
@@ -167,18 +186,18 @@ async fn check_and_print(
     lines.extend(claimed.map(|time| ("record time", format!("--at {}", time.from_ms))));
     lines.extend(verdict.flags().map(|flag| ("flag", explained(flag, access))));
 
-    let json = json!({
-        "covered": flags.is_empty(),
-        "access": proto_json::to_json("muniment.v1.AccessExecuted", access)?,
-        "purpose_checked": has_purpose,
-        "purpose_missing": !has_purpose && !purposes.is_empty(),
-        "flags": flags,
-        "flags_judged": judged.map(view::flags),
-        "rules": response.rules,
-        "judged_at": judged_at,
-        "judged_at_ms": response.judged_at_ms,
-        "record_time": record_time,
-    });
+    let json = CheckJson {
+        covered: flags.is_empty(),
+        access: proto_json::to_json("muniment.v1.AccessExecuted", access)?,
+        purpose_checked: has_purpose,
+        purpose_missing: !has_purpose && !purposes.is_empty(),
+        flags,
+        flags_judged: judged.map(view::flags),
+        rules: response.rules,
+        judged_at,
+        judged_at_ms: response.judged_at_ms,
+        record_time: claimed.map(|Time { from_ms, until_ms }| TimeJson { from_ms, until_ms }),
+    };
     print_one(output, &lines, &json)?;
     Ok(verdict)
 }

@@ -3,8 +3,10 @@
 use clap::Args;
 use muniment_client::Client;
 use muniment_reader::words::time;
+use muniment_sharing::Event;
 use muniment_sharing::application::{Application, ApplicationFilter, State};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::Which;
 use crate::cli::RowsFormat;
@@ -101,15 +103,23 @@ pub(super) async fn show(client: &Client, arguments: ShowArguments) -> anyhow::R
     Ok(Exit::Ok)
 }
 
-fn to_json(application: &Application) -> anyhow::Result<Value> {
-    let grant = if let State::Approved(grant) = application.state { Some(grant.0) } else { None };
+#[derive(Serialize)]
+struct ApplicationJson<'a> {
+    leaf: u64,
+    state: &'static str,
+    provider: &'a str,
+    grant: Option<u64>,
+    application: Value,
+    history: &'a [Event],
+}
 
-    Ok(json!({
-        "leaf": application.leaf().0,
-        "state": application.state.name(),
-        "provider": application.dossier.provider,
-        "grant": grant,
-        "application": proto_json::to_json("muniment.v1.SharingApplied", &application.terms)?,
-        "history": application.history,
-    }))
+fn to_json(application: &Application) -> anyhow::Result<ApplicationJson<'_>> {
+    Ok(ApplicationJson {
+        leaf: application.leaf().0,
+        state: application.state.name(),
+        provider: &application.dossier.provider,
+        grant: if let State::Approved(grant) = application.state { Some(grant.0) } else { None },
+        application: proto_json::to_json("muniment.v1.SharingApplied", &application.terms)?,
+        history: &application.history,
+    })
 }

@@ -6,9 +6,10 @@ use muniment_core::LeafIndex;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_proto::v1::AuthorisationState;
 use muniment_reader::GrantState;
-use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter};
-use serde_json::json;
+use muniment_sharing::{Event, Sharing};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::{Which, rows_used};
 use crate::commands::sharing::{Lines, open, words};
@@ -25,6 +26,14 @@ pub(crate) struct ShowArguments {
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
+}
+
+#[derive(Serialize)]
+struct GrantJson {
+    state: GrantState,
+    authorisation: Value,
+    terms: Value,
+    history: Option<Vec<Event>>,
 }
 
 pub(super) async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit> {
@@ -58,12 +67,12 @@ pub(super) async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::
             .map_or_else(|| stated_history(&stated), |grant| words::history(&sharing, &grant.history)),
     );
 
-    let json = json!({
-        "state": state,
-        "authorisation": proto_json::to_json("muniment.v1.AuthorisationState", &stated)?,
-        "terms": proto_json::to_json("muniment.v1.AuthorisationGranted", &terms)?,
-        "history": grant.map(|grant| grant.history),
-    });
+    let json = GrantJson {
+        state,
+        authorisation: proto_json::to_json("muniment.v1.AuthorisationState", &stated)?,
+        terms: proto_json::to_json("muniment.v1.AuthorisationGranted", &terms)?,
+        history: grant.map(|grant| grant.history),
+    };
     print_one(arguments.output, &lines, &json)?;
     Ok(Exit::Ok)
 }

@@ -18,7 +18,7 @@ use muniment_io::draft::write_public;
 use muniment_io::{UsageError, console, now};
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
-use serde_json::json;
+use serde::Serialize;
 
 use super::Named;
 use crate::commands::follow_up::own_bureau;
@@ -43,6 +43,15 @@ pub(crate) struct RevokeArguments {
     output: OutputFormat,
 }
 
+#[derive(Serialize)]
+struct RevokedJson<'a> {
+    key: String,
+    leaf: Option<u64>,
+    /// Always empty, because they are withdrawn.
+    pending_approvals: [u64; 0],
+    withdrawn: &'a [u64],
+}
+
 pub(super) async fn run(
     client: &Client,
     own: &Certificate,
@@ -62,7 +71,7 @@ pub(super) async fn run(
     let withdrawn = if may_have_voted { withdraw_approvals(client, bureau).await? } else { Vec::new() };
     lines.extend(withdrawn.iter().map(|index| ("withdrawn", format!("leaf {index}"))));
 
-    let json = json!({"key": key.to_string(), "leaf": leaf, "pending_approvals": [], "withdrawn": withdrawn});
+    let json = RevokedJson { key: key.to_string(), leaf, pending_approvals: [], withdrawn: &withdrawn };
     print_one(arguments.output, &lines, &json)?;
     console::note(if is_bare {
         format!(

@@ -12,7 +12,8 @@ use muniment_client::{Client, ListOptions};
 use muniment_core::{BureauNumber, Hash, Kind, LeafIndex};
 use muniment_io::{UsageError, console, utc};
 use muniment_proto::v1::RecordFilter;
-use serde_json::json;
+use serde::Serialize;
+use serde_json::to_value;
 
 use super::Named;
 use crate::commands::follow_up::own_bureau;
@@ -32,6 +33,14 @@ pub(crate) struct WritesArguments {
     /// Output format. JSON has one object on each line.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
+}
+
+#[derive(Serialize)]
+struct WriteJson {
+    leaf: u64,
+    accepted_at: String,
+    writer: &'static str,
+    kind: &'static str,
 }
 
 fn read(logs: &[PathBuf], wanted: (BureauNumber, Hash)) -> anyhow::Result<Logged> {
@@ -84,9 +93,7 @@ pub(super) async fn run(
             OutputFormat::Table => {
                 console::result(format_args!("{leaf:<10}  {accepted_at}  {writer:<11}  {kind}"))?
             }
-            OutputFormat::Json => console::result(
-                json!({"leaf": leaf, "accepted_at": accepted_at, "writer": writer, "kind": kind}),
-            )?,
+            OutputFormat::Json => console::result(to_value(WriteJson { leaf, accepted_at, writer, kind })?)?,
         }
     }
     console::note(format_args!(

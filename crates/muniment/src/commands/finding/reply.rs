@@ -11,7 +11,7 @@ use muniment_findings::{Draft, Replying};
 use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console};
 use muniment_reader::require_rules;
-use serde_json::json;
+use serde::Serialize;
 
 use super::{Filters, note_cases};
 use crate::cli::{Connection, RowsFormat};
@@ -56,6 +56,13 @@ pub(crate) struct ReplyArguments {
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
+}
+
+#[derive(Serialize)]
+struct ReplyJson {
+    leaf: Option<u64>,
+    r#type: &'static str,
+    leaves: Vec<u64>,
 }
 
 pub(super) async fn run(
@@ -106,11 +113,10 @@ pub(super) async fn run(
             submissions.push(submission);
             Some(leaf)
         };
-        let answered: Vec<u64> = draft.leaves.iter().map(|it| it.0).collect();
-        rows.push(
-            cells(leaf, answer, draft),
-            json!({"leaf": leaf.map(|it| it.0), "type": draft.kind.name(), "leaves": answered}),
-        );
+
+        let leaves = draft.leaves.iter().map(|answered| answered.0).collect();
+        let json = ReplyJson { leaf: leaf.map(|leaf| leaf.0), r#type: draft.kind.name(), leaves };
+        rows.push(cells(leaf, answer, draft), json);
     }
     rows.print(output)?;
     submissions.into_iter().try_for_each(Submission::confirm)?;

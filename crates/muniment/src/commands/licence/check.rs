@@ -12,11 +12,11 @@ use muniment_io::{UsageError, console, utc};
 use muniment_proto::submission::Level;
 use muniment_reader::search::Spellings;
 use muniment_reader::{Bureaus, Parties};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::unquoted::Unquoted;
 use super::{UNNAMED_PARTY, of_one_owner, sought_issuer, sought_number};
-use crate::commands::record::{Outcome, submit_prepared};
+use crate::commands::record::{Outcome, OutcomeJson, submit_prepared};
 use crate::commands::sharing::open;
 use crate::commands::submission::Origin;
 use crate::commands::{period, query, stale, view};
@@ -133,6 +133,28 @@ struct Checked {
     check: LicenceCheck,
 }
 
+#[derive(Serialize)]
+struct CheckedJson<'a> {
+    status: &'static str,
+    valid: bool,
+    allowed: bool,
+    consent_missing: bool,
+    licence: &'a str,
+    issuer: &'a str,
+    issuer_has_owner: bool,
+    flags: Vec<String>,
+    judged_at: String,
+    judged_at_ms: u64,
+    recorded: Option<RecordedJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct RecordedJson<'a> {
+    #[serde(flatten)]
+    outcome: &'a OutcomeJson,
+    mode: &'static str,
+}
+
 pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::Result<Exit> {
     if arguments.record && stale::is_allowed() {
         return Err(
@@ -142,10 +164,9 @@ pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::
 
     let checked = Box::pin(check_spellings(client, arguments)).await?;
     let mut lines = checked.lines();
-    let mut json = checked.json();
 
     let Some(record) = checked.check.record.clone().filter(|_| arguments.record) else {
-        print_one(arguments.output, &lines, &json)?;
+        print_one(arguments.output, &lines, &checked.json(None))?;
         if arguments.record {
             console::note("nothing was recorded, because the holder's consent is missing")?;
         }
@@ -157,9 +178,8 @@ pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::
         lines.push(("recorded as", mode.name().to_owned()));
         lines.extend(recorded.lines.iter().filter(|(name, _)| *name == "leaf").cloned());
 
-        json["recorded"] = recorded.json.clone();
-        json["recorded"]["mode"] = mode.name().into();
-        print_one(arguments.output, &lines, &json)
+        let recorded = RecordedJson { outcome: &recorded.json, mode: mode.name() };
+        print_one(arguments.output, &lines, &checked.json(Some(recorded)))
     };
 
     let prepared = client.prepare(record)?;
@@ -236,20 +256,20 @@ impl Checked {
         }
     }
 
-    fn json(&self) -> Value {
+    fn json<'a>(&'a self, recorded: Option<RecordedJson<'a>>) -> CheckedJson<'a> {
         let check = &self.check;
-        json!({
-            "status": check.status.name(),
-            "valid": check.status == LicenceStatus::Valid,
-            "allowed": check.is_allowed(),
-            "consent_missing": check.is_consent_missing,
-            "licence": self.licence,
-            "issuer": self.issuer,
-            "issuer_has_owner": self.has_owner,
-            "flags": view::flags(check.verdict),
-            "judged_at": utc(check.judged_at),
-            "judged_at_ms": check.judged_at.0,
-            "recorded": null,
-        })
+        CheckedJson {
+            status: check.status.name(),
+            valid: check.status == LicenceStatus::Valid,
+            allowed: check.is_allowed(),
+            consent_missing: check.is_consent_missing,
+            licence: &self.licence,
+            issuer: &self.issuer,
+            issuer_has_owner: self.has_owner,
+            flags: view::flags(check.verdict),
+            judged_at: utc(check.judged_at),
+            judged_at_ms: check.judged_at.0,
+            recorded,
+        }
     }
 }

@@ -5,20 +5,18 @@ use std::collections::BTreeSet;
 use muniment_client::Client;
 use muniment_io::console;
 use muniment_sharing::licence::{Licence, stated};
-use serde_json::Value;
 
 use crate::commands::sharing::{Lines, open, words};
 use crate::exit::Exit;
 use crate::failure;
-use crate::options::OutputFormat;
-use crate::rows::print_one;
+use crate::rows::print_lines;
 
 /// Issuers and numbers, as records spell them. Several issuers can use one number.
 pub(super) type Names = BTreeSet<(String, String)>;
 
 pub(super) async fn print(client: &Client, names: &Names) -> anyhow::Result<()> {
     match Box::pin(states(client, names)).await {
-        Ok(lines) => print_one(OutputFormat::Table, &lines, &Value::Null),
+        Ok(lines) => print_lines(&lines),
         Err(error) if Exit::of(&error) == Exit::Tampered => Err(error),
         // The history needs fewer calls and rights, so it is still shown.
         Err(error) => {

@@ -10,7 +10,7 @@ use muniment_io::console;
 use muniment_proto::admin::v1::{ListMembersResponse, ListedNode, Member, Standing};
 use muniment_proto::header::Freshness;
 use prost::Message as _;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::RowsFormat;
 use crate::exit::Exit;
@@ -91,34 +91,42 @@ async fn cost_of_changes(client: &Client, epoch: u64) -> Option<String> {
     ))
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Proposed,
+    Listed(Standing),
+}
+
+impl State {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Proposed => "proposed",
+            Self::Listed(Standing::Invited) => "invited",
+            Self::Listed(Standing::Member) => "member",
+            Self::Listed(Standing::Leaving) => "leaving",
+            Self::Listed(Standing::Unspecified) => "unknown",
+        }
+    }
+}
+
 struct Row<'a> {
     node: ListedNode,
-    state: &'static str,
-    health: &'static str,
+    state: State,
     proposals: Vec<&'a Pending>,
 }
 
 fn rows<'a>(response: &ListMembersResponse, pending: &'a [Pending]) -> Vec<Row<'a>> {
     let listed = response.nodes.iter().map(|node| {
-        let state = match node.standing() {
-            Standing::Invited => "invited",
-            Standing::Member => "member",
-            Standing::Leaving => "leaving",
-            Standing::Unspecified => "unknown",
-        };
-        let health = match (node.healthy, node.tree_size) {
-            (true, _) => "healthy",
-            (false, Some(_)) => "unhealthy",
-            (false, None) => "unreachable",
-        };
         let is_about =
-            |it: &&Pending| node.member.as_ref().is_some_and(|member| member.node_id == it.node_id);
-        Row { node: node.clone(), state, health, proposals: pending.iter().filter(is_about).collect() }
+            |change: &&Pending| node.member.as_ref().is_some_and(|member| member.node_id == change.node_id);
+        let proposals = pending.iter().filter(is_about).collect();
+        Row { node: node.clone(), state: State::Listed(node.standing()), proposals }
     });
-    let proposed = pending.iter().filter_map(|it| {
-        let node = proposed_node(it.invitation.as_ref()?);
-        Some(Row { node, state: "proposed", health: "unknown", proposals: vec![it] })
+    let proposed = pending.iter().filter_map(|change| {
+        let node = proposed_node(change.invitation.as_ref()?);
+        Some(Row { node, state: State::Proposed, proposals: vec![change] })
     });
+
     listed.chain(proposed).collect()
 }
 
@@ -137,6 +145,15 @@ fn proposed_node(invitation: &Invitation) -> ListedNode {
 }
 
 impl Row<'_> {
+    const fn health(&self) -> &'static str {
+        match (self.state, self.node.healthy, self.node.tree_size) {
+            (State::Proposed, ..) => "unknown",
+            (_, true, _) => "healthy",
+            (_, false, Some(_)) => "unhealthy",
+            (_, false, None) => "unreachable",
+        }
+    }
+
     /// Everything that the node waits for, including approvals.
     fn waits_for(&self) -> String {
         let own = Some(self.node.waits_for.clone()).filter(|text| !text.is_empty());
@@ -151,26 +168,45 @@ impl Row<'_> {
     }
 }
 
+#[derive(Serialize)]
+struct NodeJson<'a> {
+    node: u64,
+    bureau: String,
+    bureau_number: u32,
+    state: &'static str,
+    replaces_node: Option<u64>,
+    health: &'static str,
+    records: Option<u64>,
+    peer_address: String,
+    client_address: String,
+    /// For a listed node, this covers only a change that is under way, not one that is proposed.
+    waits_for: String,
+    proposals: Vec<&'a Pending>,
+}
+
 fn print(response: &ListMembersResponse, listed: Vec<Row<'_>>, output: RowsFormat) -> anyhow::Result<()> {
     let mut rows = Rows::new(COLUMNS);
     for row in listed {
-        let (waits_for, Row { node, state, health, proposals }) = (row.waits_for(), row);
+        let waits_for = row.waits_for();
+        let health = row.health();
+        let state = row.state.name();
+        let node = row.node;
         let member = node.member.unwrap_or_default();
         let replaces = Some(node.replaces_node_id).filter(|node| *node != 0);
-        let json = json!({
-            "node": member.node_id,
-            "bureau": member.code,
-            "bureau_number": member.number,
-            "state": state,
-            "replaces_node": replaces,
-            "health": health,
-            "records": node.tree_size,
-            "peer_address": member.peer_address,
-            "client_address": member.client_address,
-            // For a listed node, this field covers only a change that is under way, not one that is proposed.
-            "waits_for": if state == "proposed" { &waits_for } else { &node.waits_for },
-            "proposals": proposals,
-        });
+
+        let json = NodeJson {
+            node: member.node_id,
+            bureau: member.code.clone(),
+            bureau_number: member.number,
+            state,
+            replaces_node: replaces,
+            health,
+            records: node.tree_size,
+            peer_address: member.peer_address.clone(),
+            client_address: member.client_address.clone(),
+            waits_for: if row.state == State::Proposed { waits_for.clone() } else { node.waits_for },
+            proposals: row.proposals,
+        };
         let cells = vec![
             member.node_id.to_string(),
             member.code,

@@ -14,7 +14,7 @@ use muniment_core::{BureauNumber, key_file, pem};
 use muniment_io::draft::{write_new, write_public};
 use muniment_io::shell::quote;
 use muniment_io::{UsageError, console, utc};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::Connection;
 use crate::exit::Exit;
@@ -51,6 +51,15 @@ struct Files {
     admission_key: PathBuf,
 }
 
+#[derive(Serialize)]
+struct RequestJson<'a> {
+    request: String,
+    fingerprint: String,
+    ledger_id: String,
+    valid_until: String,
+    context: &'a str,
+}
+
 /// Runs `muniment outside request`. Calls no ledger, and writes nothing until its input is checked.
 pub(crate) fn run(connection: &Connection, arguments: &RequestArguments) -> anyhow::Result<Exit> {
     let (roster, bureau) = (read_roster(&arguments.founding)?, BureauNumber(arguments.bureau));
@@ -84,14 +93,21 @@ pub(crate) fn run(connection: &Connection, arguments: &RequestArguments) -> anyh
         contexts.write(&file)?;
     }
 
-    let (ledger, fingerprint) = (trusted.ledger_id.to_string(), request.fingerprint().to_string());
-    let (path, until) = (files.request.display().to_string(), utc(request.valid_until()));
-    let json = json!({
-        "request": path, "fingerprint": fingerprint, "ledger_id": ledger, "valid_until": until, "context": name,
-    });
-    let lines =
-        [("request", path), ("fingerprint", fingerprint), ("ledger ID", ledger), ("valid until", until)];
+    let json = RequestJson {
+        request: files.request.display().to_string(),
+        fingerprint: request.fingerprint().to_string(),
+        ledger_id: trusted.ledger_id.to_string(),
+        valid_until: utc(request.valid_until()),
+        context: name,
+    };
+    let lines = [
+        ("request", json.request.clone()),
+        ("fingerprint", json.fingerprint.clone()),
+        ("ledger ID", json.ledger_id.clone()),
+        ("valid until", json.valid_until.clone()),
+    ];
     print_one(arguments.output, &lines, &json)?;
+
     console::note(
         "send the request to a member's administrator, and tell each approver its fingerprint yourself",
     )?;

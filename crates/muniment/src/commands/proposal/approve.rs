@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use clap::Args;
 use muniment_client::Client;
-use serde_json::json;
+use serde::Serialize;
 
 use super::{ProposalDetails, Vote, state, vote};
 use crate::cli::RowsFormat;
@@ -29,6 +29,14 @@ pub(crate) struct ApproveArguments {
     _over_16: bool,
 }
 
+#[derive(Serialize)]
+struct AttemptJson {
+    #[serde(flatten)]
+    vote: Vote,
+    argument: u64,
+    failed: bool,
+}
+
 pub(super) async fn run(client: &Client, arguments: &ApproveArguments) -> anyhow::Result<Exit> {
     if let [leaf] = arguments.leaves[..] {
         return Box::pin(approve(client, leaf, arguments)).await?.print(arguments.output);
@@ -42,18 +50,10 @@ pub(super) async fn run(client: &Client, arguments: &ApproveArguments) -> anyhow
         let exit = approved.as_ref().err().filter(|error| !error.is::<Settled>()).map(Exit::of);
         first_failure = first_failure.or(exit);
 
-        let (approval, state, mut json) = match approved {
-            Ok(vote) => (vote.leaf.to_string(), vote.state, vote.json),
-            Err(error) => {
-                let state = unsubmitted(&error);
-                let json = json!({"leaf": null, "state": state, "proposal": null});
-                (String::new(), state, json)
-            }
-        };
-
-        json["argument"] = leaf.into();
-        json["failed"] = exit.is_some().into();
-        rows.push(vec![leaf.to_string(), approval, state], json);
+        let vote =
+            approved.unwrap_or_else(|error| Vote { leaf: None, state: unsubmitted(&error), proposal: None });
+        let cells = vec![leaf.to_string(), vote.leaf_text(), vote.state.clone()];
+        rows.push(cells, AttemptJson { vote, argument: leaf, failed: exit.is_some() });
     }
 
     rows.print(match arguments.output {

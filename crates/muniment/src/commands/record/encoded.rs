@@ -9,20 +9,29 @@ use muniment_core::limits::RECORD_BYTES_MAX;
 use muniment_core::record::NewRecord;
 use muniment_core::{Blind, RequestId, record};
 use muniment_io::UsageError;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::hex;
 
 /// More than the largest record takes in this form.
 pub(in crate::commands) const BYTES_MAX: usize = 2 * RECORD_BYTES_MAX;
 
-pub(in crate::commands) fn to_json(prepared: &Prepared) -> Value {
-    json!({
-        "request_id": prepared.request_id.to_string(),
-        "blind": STANDARD.encode(prepared.record.blind.0),
-        "record": STANDARD.encode(&prepared.record.bytes),
-        "record_digest": prepared.digest.to_string(),
-    })
+#[derive(Serialize)]
+pub(in crate::commands) struct EncodedJson {
+    blind: String,
+    record: String,
+    record_digest: String,
+    request_id: String,
+}
+
+pub(in crate::commands) fn to_json(prepared: &Prepared) -> EncodedJson {
+    EncodedJson {
+        blind: STANDARD.encode(prepared.record.blind.0),
+        record: STANDARD.encode(&prepared.record.bytes),
+        record_digest: prepared.digest.to_string(),
+        request_id: prepared.request_id.to_string(),
+    }
 }
 
 pub(in crate::commands) fn from_json(client: &Client, encoded: &Value) -> anyhow::Result<Prepared> {

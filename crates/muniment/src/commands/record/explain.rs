@@ -9,9 +9,10 @@ use muniment_core::{Flag, Kind, LeafIndex, Reason, UnixMillis};
 use muniment_io::utc;
 use muniment_proto::record_filter::RecordName;
 use muniment_reader::{Bureaus, Proof, Source as _};
-use serde_json::{Value, json};
-use versions::{Claim, InForce};
+use serde::Serialize;
+use serde_json::Value;
 
+use self::versions::{Claim, InForce, VersionJson};
 use super::super::view::{cited, meaning};
 use super::super::{view, views};
 use super::{ExplainArguments, disclosures};
@@ -19,6 +20,53 @@ use crate::commands::authorisation::rows_used;
 use crate::commands::stale;
 use crate::exit::Exit;
 use crate::rows::print_one;
+
+#[derive(Serialize)]
+struct ExplanationJson<'a> {
+    leaf: u64,
+    kind: &'static str,
+    occurred_at_ms: u64,
+    accepted_at_ms: u64,
+    rules: u8,
+    flags: Vec<FlagJson>,
+    verdict_bits: u64,
+    licence_caveat: Option<&'static str>,
+    withheld: bool,
+    cited: Option<u64>,
+    authorisation: Option<AuthorisationJson>,
+    later: Vec<view::RecordJson>,
+    other_reports: Option<OtherReportsJson>,
+    #[serde(flatten)]
+    meaning: views::MeaningJson<'a>,
+}
+
+#[derive(Serialize)]
+struct FlagJson {
+    code: &'static str,
+    meaning: &'static str,
+}
+
+#[derive(Serialize)]
+struct OtherReportsJson {
+    count: usize,
+    leaves: Vec<u64>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum AuthorisationJson {
+    Unread {
+        leaf: u64,
+        error: Option<&'static str>,
+    },
+    Read {
+        leaf: u64,
+        in_force: Option<VersionJson>,
+        also_in_force: Vec<VersionJson>,
+        revoked_by: Option<u64>,
+        state: Value,
+    },
+}
 
 pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> anyhow::Result<Exit> {
     let name = RecordName::Leaf(LeafIndex(arguments.leaf));
@@ -54,11 +102,11 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
     lines.extend(view::licence_caveat(stub.kind, stub.verdict).map(|text| ("licence", text.to_owned())));
 
     let authorisation = match first_cited {
-        Some(leaf) => explain_authorisation(client, leaf, &claim, &mut lines).await?,
+        Some(leaf) => Some(explain_authorisation(client, leaf, &claim, &mut lines).await?),
         None => {
             let why = if record.is_withheld() { "the body is withheld" } else { "none is cited" };
             lines.push(("authorisation", format!("{why}{when}")));
-            Value::Null
+            None
         }
     };
     if let Some(leaf) = recited {
@@ -67,8 +115,10 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
     }
 
     let other_reports = match &read {
-        Some((_, bureaus)) => Box::pin(explain_other_reports(client, &record, bureaus, &mut lines)).await?,
-        None => Value::Null,
+        Some((_, bureaus)) => {
+            Some(Box::pin(explain_other_reports(client, &record, bureaus, &mut lines)).await?)
+        }
+        None => None,
     };
 
     let mut later = disclosures::of(client, &record).await?;
@@ -77,25 +127,23 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
         later.push(client.get(RecordName::Leaf(LeafIndex(correction.leaf)), stale::freshness()).await?);
     }
     later.sort_by_key(|it| it.leaf);
-    let later = later.iter().map(view::json).collect::<anyhow::Result<Vec<Value>>>()?;
-    let flags: Vec<Value> =
-        known.iter().map(|flag| json!({"code": flag.code(), "meaning": meaning(*flag)})).collect();
-    let mut json = json!({
-        "leaf": record.leaf.0,
-        "kind": view::kind_name(stub.kind),
-        "occurred_at_ms": stub.occurred_at.0,
-        "accepted_at_ms": stub.accepted_at.0,
-        "rules": stub.rules.0,
-        "flags": flags,
-        "verdict_bits": stub.verdict.0,
-        "licence_caveat": view::licence_caveat(stub.kind, stub.verdict),
-        "withheld": record.is_withheld(),
-        "cited": first_cited.map(|leaf| leaf.0),
-        "authorisation": authorisation,
-        "later": later,
-        "other_reports": other_reports,
-    });
-    views::add(read.as_ref(), &mut lines, &mut json);
+
+    let json = ExplanationJson {
+        leaf: record.leaf.0,
+        kind: view::kind_name(stub.kind),
+        occurred_at_ms: stub.occurred_at.0,
+        accepted_at_ms: stub.accepted_at.0,
+        rules: stub.rules.0,
+        flags: known.iter().map(|flag| FlagJson { code: flag.code(), meaning: meaning(*flag) }).collect(),
+        verdict_bits: stub.verdict.0,
+        licence_caveat: view::licence_caveat(stub.kind, stub.verdict),
+        withheld: record.is_withheld(),
+        cited: first_cited.map(|leaf| leaf.0),
+        authorisation,
+        later: later.iter().map(view::json).collect::<anyhow::Result<_>>()?,
+        other_reports,
+        meaning: views::describe(read.as_ref(), &mut lines),
+    };
     print_one(arguments.output, &lines, &json)?;
     Ok(Exit::Ok)
 }
@@ -106,7 +154,7 @@ async fn explain_other_reports(
     record: &LedgerRecord,
     bureaus: &Bureaus,
     lines: &mut Vec<(&'static str, String)>,
-) -> anyhow::Result<Value> {
+) -> anyhow::Result<OtherReportsJson> {
     let (latest, count) = views::other_reports(client, record).await?;
 
     if count > latest.len() {
@@ -123,7 +171,7 @@ async fn explain_other_reports(
         ));
     }
 
-    Ok(json!({"count": count, "leaves": Vec::from_iter(latest.iter().map(|other| other.leaf.0))}))
+    Ok(OtherReportsJson { count, leaves: latest.iter().map(|other| other.leaf.0).collect() })
 }
 
 /// Describes the authorisation's state at the time of the record's action.
@@ -132,12 +180,12 @@ async fn explain_authorisation(
     leaf: LeafIndex,
     claim: &Claim,
     lines: &mut Vec<(&'static str, String)>,
-) -> anyhow::Result<Value> {
+) -> anyhow::Result<AuthorisationJson> {
     let state = match client.authorisation(leaf, stale::freshness()).await {
         Ok(state) => state,
         Err(error) if matches!(error.reason(), Some(Reason::NotFound | Reason::NotPermitted)) => {
             lines.push(("authorisation", format!("leaf {leaf}: {}", error_text(&error))));
-            return Ok(json!({"leaf": leaf.0, "error": error.reason().map(Reason::name)}));
+            return Ok(AuthorisationJson::Unread { leaf: leaf.0, error: error.reason().map(Reason::name) });
         }
         Err(error) => return Err(error.into()),
     };
@@ -164,14 +212,14 @@ async fn explain_authorisation(
         }
         None => None,
     };
-    let state_json = crate::proto_json::to_json("muniment.v1.AuthorisationState", &state)?;
-    Ok(json!({
-        "leaf": leaf.0,
-        "in_force": versions.first().map(InForce::json),
-        "also_in_force": Vec::from_iter(versions.iter().skip(1).map(InForce::json)),
-        "revoked_by": revoked_by.map(|leaf| leaf.0),
-        "state": state_json,
-    }))
+
+    Ok(AuthorisationJson::Read {
+        leaf: leaf.0,
+        in_force: versions.first().map(InForce::json),
+        also_in_force: versions.iter().skip(1).map(InForce::json).collect(),
+        revoked_by: revoked_by.map(|leaf| leaf.0),
+        state: crate::proto_json::to_json("muniment.v1.AuthorisationState", &state)?,
+    })
 }
 
 fn error_text(error: &Error) -> String {

@@ -12,7 +12,7 @@ use muniment_import::{Counts, Job, Owners, Report};
 use muniment_io::{UsageError, console, now};
 use muniment_log_parser::{Import, Mapping, built_in};
 use muniment_reader::Parties;
-use serde_json::json;
+use serde::Serialize;
 
 use self::progress::Bar;
 use super::{EqualRows, ImportArguments};
@@ -178,28 +178,62 @@ fn note_equal_rows(Counts { copied, repeated, .. }: Counts, doubled: u64) -> any
     Ok(())
 }
 
+#[derive(Serialize)]
+struct ImportJson {
+    files: usize,
+    rows: u64,
+    appended: u64,
+    duplicates: u64,
+    copied: u64,
+    repeated: u64,
+    doubled: u64,
+    flagged: u64,
+    fallback: u64,
+    passed_over: u64,
+    withheld: u64,
+    refused: u64,
+    doubtful: u64,
+    bad_rows: u64,
+    bad_files: u64,
+    first_leaf: Option<u64>,
+    last_leaf: Option<u64>,
+    #[serde(flatten)]
+    licences: Option<LicencesJson>,
+}
+
+#[derive(Serialize)]
+struct LicencesJson {
+    conflicts: u64,
+    superseded: u64,
+    records: u64,
+}
+
 fn print(report: &Report, files: usize, is_for_licences: bool, output: OutputFormat) -> anyhow::Result<()> {
     let counts = report.counts;
     let present = counts.known + report.duplicates;
-    let mut json = json!({
-        "files": files,
-        "rows": counts.rows,
-        "appended": report.appended,
-        "duplicates": present,
-        "copied": counts.copied,
-        "repeated": counts.repeated,
-        "doubled": report.doubled,
-        "flagged": report.flagged,
-        "fallback": counts.fallbacks,
-        "passed_over": counts.skipped,
-        "withheld": counts.withheld,
-        "refused": report.refused,
-        "doubtful": report.doubtful,
-        "bad_rows": report.unreadable,
-        "bad_files": report.bad_files,
-        "first_leaf": report.first_leaf,
-        "last_leaf": report.last_leaf,
-    });
+    let Report { conflicts, superseded, licence_records: records, .. } = *report;
+
+    let json = ImportJson {
+        files,
+        rows: counts.rows,
+        appended: report.appended,
+        duplicates: present,
+        copied: counts.copied,
+        repeated: counts.repeated,
+        doubled: report.doubled,
+        flagged: report.flagged,
+        fallback: counts.fallbacks,
+        passed_over: counts.skipped,
+        withheld: counts.withheld,
+        refused: report.refused,
+        doubtful: report.doubtful,
+        bad_rows: report.unreadable,
+        bad_files: report.bad_files,
+        first_leaf: report.first_leaf,
+        last_leaf: report.last_leaf,
+        licences: is_for_licences.then_some(LicencesJson { conflicts, superseded, records }),
+    };
+
     let leaf = |leaf: Option<u64>| leaf.map_or_else(|| "-".to_owned(), |leaf| leaf.to_string());
     let mut lines = vec![
         ("rows", counts.rows.to_string()),
@@ -215,12 +249,9 @@ fn print(report: &Report, files: usize, is_for_licences: bool, output: OutputFor
         ("leaves", format!("{} to {}", leaf(report.first_leaf), leaf(report.last_leaf))),
     ];
     if is_for_licences {
-        json["conflicts"] = report.conflicts.into();
-        json["superseded"] = report.superseded.into();
-        json["records"] = report.licence_records.into();
-        lines.insert(3, ("superseded", report.superseded.to_string()));
-        lines.insert(4, ("conflicts", report.conflicts.to_string()));
-        lines.insert(lines.len() - 1, ("records", report.licence_records.to_string()));
+        lines.insert(3, ("superseded", superseded.to_string()));
+        lines.insert(4, ("conflicts", conflicts.to_string()));
+        lines.insert(lines.len() - 1, ("records", records.to_string()));
     }
     print_one(output, &lines, &json)
 }

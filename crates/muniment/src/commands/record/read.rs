@@ -6,6 +6,8 @@ use muniment_core::LeafIndex;
 use muniment_findings::Evaluator;
 use muniment_io::{console, utc};
 use muniment_reader::{Bureaus, Proof};
+use serde::Serialize;
+use serde_json::to_value;
 
 use super::super::listing::{Beside, Selection};
 use super::super::{sheet, view, views};
@@ -15,10 +17,19 @@ use crate::commands::stale;
 use crate::exit::Exit;
 use crate::rows::{csv_line, print_one, row_limit};
 
+#[derive(Serialize)]
+struct GetJson<'a> {
+    #[serde(flatten)]
+    record: view::RecordJson,
+    #[serde(flatten)]
+    meaning: views::MeaningJson<'a>,
+}
+
 pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Result<Exit> {
     let record = client.get(arguments.record, stale::freshness()).await?;
     let meaning = Box::pin(views::of_record(client, &record)).await?;
-    let mut json = view::json(&record)?;
+    let json = view::json(&record)?;
+
     let stub = &record.stub;
     let proven = record.included_in.map(|size| format!("included in the cosigned checkpoint of size {size}"));
     let mut lines = vec![
@@ -32,14 +43,15 @@ pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Re
         ("record digest", record.record_digest.to_string()),
         ("proven", proven.unwrap_or_else(|| "not yet: no checkpoint covers it".to_owned())),
     ];
-    views::add(meaning.as_ref(), &mut lines, &mut json);
-    let body = match &json["record"] {
+    let meaning = views::describe(meaning.as_ref(), &mut lines);
+    let body = match &json.record {
         serde_json::Value::Null if record.is_withheld() => "withheld".to_owned(),
         serde_json::Value::Null => "written by the ledger".to_owned(),
         body => serde_json::to_string_pretty(body)?,
     };
     lines.push(("record", body));
-    print_one(arguments.output, &lines, &json)?;
+
+    print_one(arguments.output, &lines, &GetJson { record: json, meaning })?;
     Ok(Exit::Ok)
 }
 
@@ -113,7 +125,7 @@ pub(super) async fn watch(client: &Client, arguments: &WatchArguments) -> anyhow
 /// Prints one record of an endless stream, for which column widths are unknown.
 fn print(format: RowsFormat, record: &LedgerRecord, bureaus: &Bureaus) -> anyhow::Result<()> {
     match format {
-        RowsFormat::Json => console::result(view::json(record)?)?,
+        RowsFormat::Json => console::result(to_value(view::json(record)?)?)?,
         RowsFormat::Csv => console::result(csv_line(&sheet::cells(record, bureaus)))?,
         RowsFormat::Table => console::result(view::cells(record, bureaus).join("  ").trim_end())?,
     }

@@ -12,7 +12,8 @@ use muniment_io::{UsageError, console, now, utc};
 use muniment_proto::submission::Level;
 use muniment_sharing::Refusal;
 use prost::Message as _;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::super::view::flags;
 use super::{EncodeArguments, SubmitArguments, encoded, recovered, stream_blind};
@@ -22,7 +23,7 @@ use crate::commands::submission::{Origin, Submission};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
-use crate::rows::print_one;
+use crate::rows::{print_one, print_sorted};
 use crate::{failure, proto_json};
 
 /// The largest input in bytes: ample for a 64 KiB record as JSON.
@@ -35,7 +36,7 @@ pub(super) fn encode(
     arguments: &EncodeArguments,
 ) -> anyhow::Result<Exit> {
     let (prepared, _) = prepare_new(connection, client, &read(&arguments.file)?)?;
-    console::result(serde_json::to_string_pretty(&encoded::to_json(&prepared))?)?;
+    print_sorted(&encoded::to_json(&prepared))?;
     Ok(Exit::Ok)
 }
 
@@ -61,7 +62,20 @@ pub(super) async fn submit(
 pub(in crate::commands) struct Outcome<'a> {
     pub(in crate::commands) submission: &'a Submission,
     pub(in crate::commands) lines: [(&'static str, String); 6],
-    pub(in crate::commands) json: Value,
+    pub(in crate::commands) json: OutcomeJson,
+}
+
+#[derive(Serialize)]
+pub(in crate::commands) struct OutcomeJson {
+    pub(in crate::commands) leaf: Option<u64>,
+    accepted_at: Option<String>,
+    accepted_at_ms: Option<u64>,
+    pub(in crate::commands) flags: Vec<String>,
+    level: &'static str,
+    duplicate: bool,
+    request_id: String,
+    record_digest: String,
+    receipt_verified: bool,
 }
 
 impl<'a> Outcome<'a> {
@@ -73,17 +87,17 @@ impl<'a> Outcome<'a> {
         let flags = place.map(|place| flags(place.verdict)).unwrap_or_default();
         let leaf = place.map(|place| place.leaf.0);
 
-        let json = json!({
-            "leaf": leaf,
-            "accepted_at": accepted_at,
-            "accepted_at_ms": place.map(|place| place.accepted_at.0),
-            "flags": flags,
-            "level": level,
-            "duplicate": submitted.duplicate,
-            "request_id": submitted.renewed.unwrap_or(prepared.request_id).to_string(),
-            "record_digest": prepared.digest.to_string(),
-            "receipt_verified": submitted.receipt.is_some(),
-        });
+        let json = OutcomeJson {
+            leaf,
+            accepted_at: accepted_at.clone(),
+            accepted_at_ms: place.map(|place| place.accepted_at.0),
+            flags: flags.clone(),
+            level,
+            duplicate: submitted.duplicate,
+            request_id: submitted.renewed.unwrap_or(prepared.request_id).to_string(),
+            record_digest: prepared.digest.to_string(),
+            receipt_verified: submitted.receipt.is_some(),
+        };
         let lines = [
             ("leaf", leaf.map_or_else(|| "not known".to_owned(), |leaf| leaf.to_string())),
             ("accepted at", accepted_at.unwrap_or_default()),

@@ -29,7 +29,7 @@ impl Unconfirmed {
     /// Saves a record durably. Only this user can read it.
     pub(super) fn save(client: &Client, intent: &Intent, prepared: &Prepared) -> anyhow::Result<Self> {
         let dir = directory(client)?;
-        let content = encoded::to_json(prepared).to_string();
+        let content = serde_json::to_string(&encoded::to_json(prepared))?;
 
         let save = || {
             state_dir::create_all(&dir)?;

@@ -5,11 +5,13 @@ use std::path::PathBuf;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::citizen::{Usage, Use};
+use muniment_findings::citizen::{Usage, Use, Values};
 use muniment_io::console;
+use muniment_reader::corrections::Corrected;
 use muniment_reader::words::{MAY_BE_DECIDED, flags, kind_name, time};
 use muniment_reader::{Bureaus, Proof};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::input::Input;
 use super::{load_own, unusable};
@@ -17,7 +19,7 @@ use crate::cli::RowsFormat;
 use crate::commands::stale;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
-use crate::rows::Rows;
+use crate::rows::{Rows, print_sorted};
 
 /// Arguments of `muniment tag usage`.
 #[derive(Debug, Args)]
@@ -32,6 +34,37 @@ pub(crate) struct UsageArguments {
     output: OutputFormat,
     #[command(flatten)]
     input: Input,
+}
+
+#[derive(Serialize)]
+struct UsageJson<'a> {
+    bureau: u32,
+    years: Vec<u16>,
+    complete: bool,
+    extent: &'a str,
+    uses: Vec<UseJson<'a>>,
+    not_covered: Vec<GapJson<'a>>,
+    may_lack_decisions: bool,
+}
+
+#[derive(Serialize)]
+struct GapJson<'a> {
+    code: &'a str,
+    text: &'a str,
+}
+
+#[derive(Serialize)]
+struct UseJson<'a> {
+    #[serde(flatten)]
+    stated: &'a Values,
+    leaf: u64,
+    kind: &'static str,
+    reporter: u32,
+    reporter_name: String,
+    flags: Vec<String>,
+    corrections: &'a [Corrected],
+    current: &'a Values,
+    view: Value,
 }
 
 pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::Result<Exit> {
@@ -54,17 +87,19 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     let Usage { uses, not_covered: gaps, may_lack_decisions, extent, bureaus } =
         Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
     if arguments.output == OutputFormat::Json {
-        let gaps: Vec<Value> = gaps.iter().map(|(code, text)| json!({"code": code, "text": text})).collect();
-        let all = json!({
-            "bureau": keys.bureau().0, "years": years, "complete": false, "extent": extent,
-            "uses": uses.iter().map(|it| to_json(it, &bureaus)).collect::<Value>(), "not_covered": gaps,
-            "may_lack_decisions": may_lack_decisions,
-        });
-        console::result(serde_json::to_string_pretty(&all)?)?;
+        print_sorted(&UsageJson {
+            bureau: keys.bureau().0,
+            years,
+            complete: false,
+            extent: &extent,
+            uses: uses.iter().map(|used| to_json(used, &bureaus)).collect(),
+            not_covered: gaps.iter().map(|(code, text)| GapJson { code, text }).collect(),
+            may_lack_decisions,
+        })?;
         return Ok(Exit::Ok);
     }
     let mut rows = Rows::new(&["leaf", "time", "used_by", "source", "what", "purpose", "outcome", "remarks"]);
-    uses.iter().for_each(|used| rows.push(cells(used, keys.bureau(), &bureaus), Value::Null));
+    uses.iter().for_each(|used| rows.push(cells(used, keys.bureau(), &bureaus), ()));
     rows.print(RowsFormat::Table)?;
     let (count, plural) = (uses.len(), if uses.len() == 1 { "" } else { "s" });
     console::result(format_args!("\n{count} use{plural} known to bureau {}, {extent}", keys.bureau()))?;
@@ -76,17 +111,18 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     Ok(Exit::Ok)
 }
 
-fn to_json(Use { record, view, stated, current }: &Use, bureaus: &Bureaus) -> Value {
-    let mut json = json!(stated);
-    json["leaf"] = record.leaf.0.into();
-    json["kind"] = kind_name(record.stub.kind).into();
-    json["reporter"] = record.stub.submitter.0.into();
-    json["reporter_name"] = bureaus.name(record.stub.submitter).into();
-    json["flags"] = flags(record.stub.verdict).into();
-    json["corrections"] = json!(view.corrections);
-    json["current"] = json!(current);
-    json["view"] = view.to_json(bureaus);
-    json
+fn to_json<'a>(Use { record, view, stated, current }: &'a Use, bureaus: &Bureaus) -> UseJson<'a> {
+    UseJson {
+        stated,
+        leaf: record.leaf.0,
+        kind: kind_name(record.stub.kind),
+        reporter: record.stub.submitter.0,
+        reporter_name: bureaus.name(record.stub.submitter),
+        flags: flags(record.stub.verdict),
+        corrections: &view.corrections,
+        current,
+        view: view.to_json(bureaus),
+    }
 }
 
 fn cells(Use { record, view, current, .. }: &Use, own: BureauNumber, bureaus: &Bureaus) -> Vec<String> {

@@ -5,7 +5,7 @@ use muniment_core::{LeafIndex, UnixMillis};
 use muniment_io::utc;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{AuthorisationState, AuthorisationVersion};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::commands::{stale, view};
 
@@ -20,6 +20,15 @@ pub(super) struct InForce<'a> {
     version: &'a AuthorisationVersion,
     /// When the next version replaced it.
     until: Option<UnixMillis>,
+}
+
+#[derive(Serialize)]
+pub(super) struct VersionJson {
+    leaf: u64,
+    effective_ms: u64,
+    until_ms: Option<u64>,
+    valid_from_ms: Option<u64>,
+    valid_to_ms: Option<u64>,
 }
 
 impl Claim {
@@ -81,14 +90,14 @@ impl InForce<'_> {
         ]
     }
 
-    pub(super) fn json(&self) -> Value {
-        json!({
-            "leaf": self.version.leaf_index,
-            "effective_ms": self.version.effective_ms,
-            "until_ms": self.until.map(|until| until.0),
-            "valid_from_ms": self.version.valid.map(|valid| valid.from_ms),
-            "valid_to_ms": self.version.valid.map(|valid| valid.to_ms),
-        })
+    pub(super) fn json(&self) -> VersionJson {
+        VersionJson {
+            leaf: self.version.leaf_index,
+            effective_ms: self.version.effective_ms,
+            until_ms: self.until.map(|until| until.0),
+            valid_from_ms: self.version.valid.map(|valid| valid.from_ms),
+            valid_to_ms: self.version.valid.map(|valid| valid.to_ms),
+        }
     }
 }
 
