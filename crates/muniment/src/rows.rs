@@ -4,6 +4,7 @@ use muniment_core::LeafIndex;
 use muniment_io::console;
 use serde::Serialize;
 use serde_json::to_value;
+use unicode_width::UnicodeWidthStr as _;
 
 use crate::cli::RowsFormat;
 use crate::options::OutputFormat;
@@ -74,7 +75,7 @@ impl Table {
     /// Widens the columns to fit a row.
     pub(crate) fn widen(&mut self, cells: &[String]) {
         for (width, cell) in self.widths.iter_mut().zip(cells) {
-            *width = cell.chars().count().max(*width);
+            *width = cell.width().max(*width);
         }
     }
 
@@ -84,8 +85,9 @@ impl Table {
     }
 
     pub(crate) fn line(&self, cells: &[String]) -> String {
-        let padded = cells.iter().zip(&self.widths).map(|(cell, width)| format!("{cell:<width$}"));
-        padded.collect::<Vec<_>>().join("  ").trim_end().to_owned()
+        let pad =
+            |(cell, width): (&String, &usize)| cell.clone() + &" ".repeat(width.saturating_sub(cell.width()));
+        Vec::from_iter(cells.iter().zip(&self.widths).map(pad)).join("  ").trim_end().to_owned()
     }
 }
 
@@ -156,6 +158,16 @@ pub(crate) fn print_leaf(format: OutputFormat, LeafIndex(leaf): LeafIndex) -> an
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn chinese_takes_two_columns_and_an_accent_none() {
+        let rows = [["合肥市", "1"], ["Zu\u{308}rich", "2"], ["wuhu", "3"]].map(|row| row.map(str::to_owned));
+        let mut table = Table::new(&["name", "leaf"]);
+        rows.iter().for_each(|row| table.widen(row));
+
+        assert_eq!(table.head(), "NAME    LEAF");
+        assert_eq!(rows.map(|row| table.line(&row)), ["合肥市  1", "Zu\u{308}rich  2", "wuhu    3"]);
+    }
 
     #[test]
     fn cells_with_commas_quotes_and_line_ends_are_quoted() {
