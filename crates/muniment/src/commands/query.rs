@@ -236,7 +236,7 @@ async fn open_reader<'a>(
     since: UnixMillis,
 ) -> anyhow::Result<Evaluator<'a>> {
     match Evaluator::open(ledger, since).await {
-        Err(error @ muniment_reader::Error::NewerRules(..)) => {
+        Err(error) if matches!(error.cause(), muniment_reader::Error::NewerRules(..)) => {
             console::note(format_args!("CORRECTIONS AND OWNERS ARE NOT PROVEN: {error}"))?;
             Ok(Evaluator::open(unproven, since).await?)
         }

@@ -70,7 +70,7 @@ async fn bureaus_for(client: &Client, filter: &super::FilterArguments) -> anyhow
     let members = Bureaus::of_trust(&client.current_trust());
     let is_unfiltered = matches!(filter.filter(&members), Ok(None));
     let lacks_trusted_node = matches!(
-        error,
+        error.cause(),
         muniment_reader::Error::Call(
             Error::Unreachable { .. } | Error::Options(OptionsError::NoTrustedMember)
         )

@@ -122,7 +122,9 @@ impl Following {
         let started_at = now();
         let round = match self.catch_up(meter).await {
             // The bureau's rights may have changed during the round.
-            Err(muniment_reader::Error::WronglyWithheld(_)) => self.catch_up(meter).await?,
+            Err(error) if matches!(error.cause(), muniment_reader::Error::WronglyWithheld(_)) => {
+                self.catch_up(meter).await?
+            }
             outcome => outcome?,
         };
 
