@@ -245,7 +245,6 @@ pub(crate) struct Connection {
     pub(crate) stale: bool,
 }
 
-/// Commands of `muniment trust`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TrustCommand {
     /// Print a trust file's SHA-256, and the member list and keys of each epoch.
@@ -264,7 +263,6 @@ pub(crate) enum TrustCommand {
     Online(OnlineTrustCommand),
 }
 
-/// Arguments of `muniment verify`.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArguments {
     /// A receipt, an answer that `muniment query --save` wrote, or a package that

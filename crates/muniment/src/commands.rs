@@ -49,11 +49,10 @@ mod views;
 pub(crate) mod waiting;
 pub(crate) mod zone;
 
-pub(crate) use view::{cited, flags, flags_in_words, is_proposal, judged, licence_caveat, summary};
-
+use std::io::IsTerminal as _;
 use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use audit::AuditCommand;
 use muniment_client::Client;
 use muniment_core::Reason;
@@ -62,9 +61,9 @@ use outside::OutsideCommand;
 use record::RecordCommand;
 
 use crate::cli::{Command, Connection, TrustCommand};
-use crate::contexts;
 use crate::exit::Exit;
-use crate::failure;
+use crate::{contexts, failure};
+pub(crate) use view::{cited, flags, flags_in_words, is_proposal, judged, licence_caveat, summary};
 
 /// The advice after a write whose outcome is unknown.
 const RUN_AGAIN: &str = "run the same command again on this machine: it takes effect only once";
@@ -86,6 +85,7 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     if let Command::Tag(arguments @ tag::TagArguments { command: None, .. }) = &command {
         return tag::print(arguments);
     }
+
     let is_import = matches!(command, Command::Record(RecordCommand::Import(_)));
     let writes_trust_file = matches!(command, Command::Trust(_));
     let saves_on_interrupt = matches!(command, Command::Audit(_));
@@ -93,6 +93,7 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     if connection.stale {
         stale::allow(&command)?;
     }
+
     let connection = &match &command {
         Command::Explore(arguments) => arguments.connection(connection)?,
         _ => connection.clone(),
@@ -127,12 +128,19 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
     }))
 }
 
+/// For the commands that run as services.
+fn start_logging() -> anyhow::Result<()> {
+    let log = tracing_subscriber::fmt().with_target(false).with_ansi(std::io::stderr().is_terminal());
+    log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow::anyhow!("start logging: {error}"))
+}
+
 /// The lines that follow the error of a failed call.
 fn advice(error: &anyhow::Error, is_import: bool) -> Vec<String> {
     let Some(error) = failure::call(error) else { return Vec::new() };
     let times = error.times().map(|times| times.map(utc));
     let clocks =
         times.map(|[client, ledger]| format!("this machine's time was {client}, the ledger's was {ledger}"));
+
     let advice = if is_import {
         record::import_advice(error)
     } else if error.reason() == Some(Reason::OutcomeUnknown) {
@@ -195,6 +203,6 @@ async fn subcommand(
         | Command::Context(_)
         | Command::Outside(OutsideCommand::Request(_))
         | Command::Completions(_)
-        | Command::Man(_) => anyhow::bail!("this command calls no ledger"),
+        | Command::Man(_) => bail!("this command calls no ledger"),
     }
 }

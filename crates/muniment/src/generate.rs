@@ -23,7 +23,6 @@ const UNTIL: UnixMillis = UnixMillis(1_767_225_600_000);
 /// Bureaus that submit the traffic.
 const BUREAUS: u32 = 3;
 
-/// Arguments of `muniment generate`.
 #[derive(Debug, Args)]
 pub(crate) struct GenerateArguments {
     /// Number of records.
@@ -69,11 +68,13 @@ pub(crate) fn run(arguments: &GenerateArguments) -> anyhow::Result<Exit> {
         None => Box::new(BufWriter::new(io::stdout().lock())),
     };
     let suite = Suite::from(arguments.suite);
+
     for (number, record) in (0..u64::from(arguments.count)).zip(records(arguments)) {
         let bytes = record::encode(&record).with_context(|| format!("encode record {number}"))?;
         let blind = blind(arguments.seed, number);
         let digest = record_digest(suite, &blind, &bytes);
         let kind = record::kind(&record).context("a record has a body")?.row().name;
+
         match arguments.output {
             OutputFormat::Json => {
                 let line = Line {
@@ -93,6 +94,7 @@ pub(crate) fn run(arguments: &GenerateArguments) -> anyhow::Result<Exit> {
             }
         }
     }
+
     out.flush().context("write the last records")?;
     Ok(Exit::Ok)
 }
@@ -127,12 +129,14 @@ fn traffic(ledger_id: LedgerId, arguments: &GenerateArguments, kinds: usize) -> 
     let exchanges = arguments.count / 2;
     let options = Options { exchanges, ..Options::small(arguments.seed, ledger_id, BUREAUS, UNTIL) };
     let traffic = Traffic::new(options);
+
     let mut records = Vec::new();
     let mut take = |step: &mut dyn Iterator<Item = Submission>| -> Vec<LeafIndex> {
         let before = records.len();
         records.extend(step.map(|submission| submission.record));
         (before..records.len()).map(|position| line_of(kinds, position)).collect()
     };
+
     take(&mut traffic.catalogue());
     let applications = take(&mut traffic.applications());
     let grants = take(&mut traffic.grants(&applications));

@@ -146,6 +146,7 @@ fn laid_out(set_width: fn(Command) -> Command) -> Command {
     let summary = |name| Some(Command::new(name).about(root.find_subcommand(name)?.get_about()?.clone()));
     let list = set_width(Command::new("list")).subcommands(names().filter_map(summary));
     let list = list.disable_help_subcommand(true).help_template("{subcommands}").render_help();
+
     let style = root.get_styles().get_header();
     let mut entries = names();
     let mut groups = String::new();
@@ -159,6 +160,7 @@ fn laid_out(set_width: fn(Command) -> Command) -> Command {
         }
         groups += &format!("{line}\n");
     }
+
     let template = format!(
         "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n{groups}\n\
          Run `muniment help COMMAND` for the details of a command.\n\n\
@@ -230,9 +232,9 @@ a ledger returns, and the [glossary](../glossary.md) for terms.
     fn a_narrow_help_lists_each_command_under_its_heading() {
         let help = laid_out(|command| command.term_width(60)).render_help().to_string();
         for (heading, names) in GROUPS {
-            let group = help.split("\n\n").find_map(|it| it.strip_prefix(&format!("{heading}:\n")));
+            let group = help.split("\n\n").find_map(|group| group.strip_prefix(&format!("{heading}:\n")));
             let lines = group.expect(heading).lines();
-            let listed = lines.filter_map(|line| line[2..].split(' ').next()).filter(|it| !it.is_empty());
+            let listed = lines.filter_map(|line| line[2..].split(' ').next()).filter(|name| !name.is_empty());
             assert_eq!(listed.collect::<Vec<_>>(), names, "{help}");
         }
     }

@@ -12,7 +12,6 @@ use crate::exit::Exit;
 /// The placeholder provider that mappings use when a log names none.
 const EXAMPLE_PROVIDER: &str = "org:example";
 
-/// Commands of `muniment mapping`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MappingCommand {
     /// Print a built-in mapping, to save and edit it.

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use muniment_core::answer::file::TITLE_START;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::mailed::cleaned;
@@ -13,9 +13,8 @@ use muniment_core::note::NOTE_BYTES_MAX;
 use muniment_core::receipt::TITLES;
 use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
-use muniment_io::UsageError;
 use muniment_io::draft::{Draft, Readers};
-use muniment_io::read_small;
+use muniment_io::{UsageError, read_small};
 
 /// How many bytes are read to find a file's first line.
 const START_BYTES: u64 = 4_096;
@@ -49,13 +48,11 @@ impl OutputFile {
             Self::Checkpoint => ("a checkpoint", Readers::All),
             Self::Report => ("a report", Readers::Owner),
         };
+
         let has_content = fs::metadata(path).is_ok_and(|found| found.is_file() && found.len() > 0);
         if has_content && !self.matches_file(path).unwrap_or(false) {
             let path = path.display();
-            return Err(UsageError(format!(
-                "{path} exists and is not {name}: choose another name, or remove it"
-            ))
-            .into());
+            bail!(UsageError(format!("{path} exists and is not {name}: choose another name, or remove it")));
         }
         Draft::create(path, readers).with_context(|| format!("write {}", path.display()))
     }

@@ -100,6 +100,7 @@ fn time(text: &str, choose: fn(IntoIter<i64>) -> Option<i64>) -> Result<UnixMill
     if time.is_none() {
         zone::check_known()?;
     }
+
     let local = || {
         let day =
             |text: &str| Some(NaiveDate::parse_from_str(text, "%Y-%m-%d").ok()?.and_time(NaiveTime::MIN));
@@ -110,6 +111,7 @@ fn time(text: &str, choose: fn(IntoIter<i64>) -> Option<i64>) -> Result<UnixMill
             [local.earliest(), local.latest()].into_iter().flatten().map(|time| time.timestamp_millis());
         choose(both.collect::<Vec<i64>>().into_iter())
     };
+
     let found = time.or_else(local).and_then(|ms| u64::try_from(ms).ok()).map(UnixMillis);
     found.ok_or_else(|| {
         "expected a time such as 2026-12, 2026-12-16, \"2026-12-16 09:30\" or 2026-12-16T09:30:00+08:00"

@@ -9,7 +9,7 @@ use std::fs::File;
 use std::io::{Chain, Cursor, Read};
 use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use muniment_core::members::MemberList;
 use muniment_core::receipt::RECEIPT_BYTES_MAX;
 use muniment_core::terms::{Field, terms_of};
@@ -44,11 +44,10 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
         _ => {
             let why =
                 "--ledger-id, --tsa-ca and --report are only for a package; unpack any other archive first";
-            return Err(
-                UsageError(format!("{} is not a zip file or a directory: {why}", file.display())).into()
-            );
+            bail!(UsageError(format!("{} is not a zip file or a directory: {why}", file.display())));
         }
     };
+
     let (trusted, bytes) = match open(file, trust) {
         Ok((trusted, Opened::Answer(file))) => return answer::run(file, &trusted, arguments.output),
         Ok((trusted, Opened::Receipt(bytes))) => (trusted, bytes),
@@ -69,6 +68,7 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
             return Ok(Exit::of_outcome(outcome));
         }
     };
+
     let verification = verify(&bytes, &trusted.file);
     let basis = Basis::of_file(&bytes, &verification, &trusted);
     match arguments.output {
@@ -82,7 +82,7 @@ pub(crate) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
 pub(crate) fn verify_files(receipt: &Path, trust: &Path) -> anyhow::Result<Verification> {
     match open(receipt, trust)? {
         (trusted, Opened::Receipt(bytes)) => Ok(verify(&bytes, &trusted.file)),
-        (_, Opened::Answer(_)) => anyhow::bail!("{} is a saved answer, not a receipt", receipt.display()),
+        (_, Opened::Answer(_)) => bail!("{} is a saved answer, not a receipt", receipt.display()),
     }
 }
 
@@ -97,18 +97,20 @@ fn open(path: &Path, trust: &Path) -> anyhow::Result<(Trusted, Opened)> {
     let trusted = Trusted::read(trust)?;
     let mut file = File::open(path).with_context(|| format!("open {}", path.display()))?;
     let start = bounded(file.by_ref(), path, RECEIPT_BYTES_MAX)?;
+
     if answer::is_answer(&start) {
         return Ok((trusted, Opened::Answer(Cursor::new(start).chain(file))));
     }
     let bytes = cleaned(start, RECEIPT_BYTES_MAX);
+
     let bytes = mailed::without_foreign_signatures(&bytes, &trusted.file).unwrap_or(bytes);
     Ok((trusted, Opened::Receipt(bytes)))
 }
 
 /// Reads at most one byte more than `bytes_max`.
 fn bounded(file: impl Read, path: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
-    let (limit, mut bytes) = (u64::try_from(bytes_max).unwrap_or(u64::MAX), Vec::new());
-    file.take(limit.saturating_add(1))
+    let mut bytes = Vec::new();
+    file.take(bytes_max as u64 + 1)
         .read_to_end(&mut bytes)
         .with_context(|| format!("read {}", path.display()))?;
     Ok(bytes)
@@ -194,6 +196,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
     } else {
         ""
     };
+
     let submitter = proven.submitter.as_deref().unwrap_or("the ledger");
     let signer = match proven.key_bound_at {
         Some(leaf) => format!(
@@ -202,6 +205,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         ),
         None => submitter.to_owned(),
     };
+
     let mut lines = vec![
         ("kind", kind_name(stub.kind).to_owned()),
         ("it states", summary(proven.record.as_ref(), &Bureaus::of_lists(std::slice::from_ref(members)))),
@@ -219,6 +223,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
             format!("[{from}, {to}]: from acceptance (leader's clock) to the time of cosigning{clocks}"),
         ),
     ];
+
     lines.extend(licence_caveat(stub.kind, stub.verdict).map(|text| ("licence", text.to_owned())));
     lines.extend(effect_caveat(proven).map(|text| ("effect", text)));
     if proven.rests_on_old_keys {
@@ -232,6 +237,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
             ),
         ));
     }
+
     if let Some((names, is_named)) = parties(proven) {
         let others = match is_named {
             Some(true) => String::new(),
@@ -244,6 +250,7 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
         };
         lines.push(("parties", names.join(", ") + &others));
     }
+
     lines.push(("record", record));
     Ok(lines)
 }
@@ -270,12 +277,14 @@ fn tolerance(members: &MemberList) -> String {
 fn effect_caveat(proven: &Proven) -> Option<String> {
     let submitter = proven.submitter.as_deref()?;
     if proven.record.as_ref().is_some_and(is_proposal) {
-        let (needed, all) = (proven.members.majority(), proven.members.members.len());
+        let needed = proven.members.majority();
+        let all = proven.members.members.len();
         return Some(format!(
             "this is a proposal, which takes effect when {needed} of {all} members' bureaus submit the same \
              body within 30 days; this receipt does not show whether they did"
         ));
     }
+
     let has_target = [Kind::Corrected, Kind::Disclosed].iter().any(|kind| kind.number() == proven.stub.kind);
     has_target.then(|| {
         format!(
@@ -294,6 +303,7 @@ fn parties(proven: &Proven) -> Option<(Vec<String>, Option<bool>)> {
     let names = terms.iter().filter(|term| matches!(term.field, Field::Provider | Field::Consumer));
     let names: Vec<String> =
         names.map(|term| String::from_utf8_lossy(term.value()).escape_debug().to_string()).collect();
+
     let own = format!("bureau:{}", proven.submitter.as_deref()?);
     let is_code = |name: &String| !name.starts_with("bureau:");
     let is_named = names.contains(&own).then_some(true).or((!names.iter().any(is_code)).then_some(false));
@@ -302,10 +312,12 @@ fn parties(proven: &Proven) -> Option<(Vec<String>, Option<bool>)> {
 
 /// Describes when the event occurred, according to the submitter.
 fn occurred(proven: &Proven) -> String {
-    let (from, stub) = (utc(proven.stub.occurred_at), &proven.stub);
+    let stub = &proven.stub;
+    let from = utc(stub.occurred_at);
     if proven.submitter.is_none() {
         return from;
     }
+
     let span = proven.record.as_ref().and_then(|record| record.occurred_at).map(|time| utc(time.end()));
     match (stub.imprecise, span) {
         (false, _) => format!("{from}, according to the submitter"),

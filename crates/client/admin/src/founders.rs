@@ -40,7 +40,7 @@ pub fn check(
     let contradicts =
         roster.lists().iter().any(|list| trust.epoch(list.epoch).is_some_and(|known| known != list));
     if trust.ledger_id != roster.founding().ledger_id() || contradicts {
-        let (roster, trust) = (roster_file.display(), trust_file.display());
+        let [roster, trust] = [roster_file, trust_file].map(Path::display);
         let remedy = "use the unmodified founding file of the same ledger";
         return Err(UsageError(format!("{roster} does not match the trust file {trust}: {remedy}")));
     }

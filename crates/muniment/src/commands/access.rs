@@ -13,7 +13,6 @@ use muniment_core::v1::AccessExecuted;
 pub(super) use self::arguments::claimed_time;
 use crate::exit::Exit;
 
-/// Commands of `muniment access`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccessCommand {
     /// Tell whether a grant covers an access, and which flags stand against it.

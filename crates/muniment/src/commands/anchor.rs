@@ -12,7 +12,6 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
 
-/// Arguments of `muniment anchor`.
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("verification").required(true))]
 pub(crate) struct AnchorArguments {
@@ -48,12 +47,14 @@ pub(super) async fn run(client: &Client, arguments: &AnchorArguments) -> anyhow:
     let authorities = arguments.tsa_ca.as_deref().map(Authorities::read).transpose()?;
     let Anchoring { size, note, token, stamp } =
         anchor(client, &arguments.note, &arguments.reply, authorities.as_ref()).await?;
+
     let stamped = stamp.as_ref().map(|stamp| format!("{}, by {}", utc(stamp.time), stamp.authority));
     let lines = [
         ("checkpoint", format!("{size} leaves")),
         ("time stamp", stamped.unwrap_or_else(|| "NOT VERIFIED: it is opaque".to_owned())),
         ("recorded", format!("the note at leaf {note}, the token at leaf {token}")),
     ];
+
     let json = AnchorJson {
         size: size.0,
         note_leaf: note.0,
@@ -62,6 +63,7 @@ pub(super) async fn run(client: &Client, arguments: &AnchorArguments) -> anyhow:
         time: stamp.as_ref().map(|stamp| utc(stamp.time)),
         authority: stamp.map(|stamp| stamp.authority),
     };
+
     print_one(arguments.output, &lines, &json)?;
     Ok(Exit::Ok)
 }

@@ -15,7 +15,6 @@ use super::sharing::{Lines, Mode, Starting, Writing, ensure_single, one_code, op
 use crate::exit::Exit;
 use crate::time_input::{validity_end, validity_start};
 
-/// Commands of `muniment application`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ApplicationCommand {
     /// Apply for data sets of one provider.
@@ -32,7 +31,6 @@ pub(crate) enum ApplicationCommand {
     Refuse(RefuseArguments),
 }
 
-/// Arguments of `muniment application submit`.
 #[derive(Debug, Args)]
 pub(crate) struct SubmitArguments {
     /// A data set's code or title. May be repeated.
@@ -77,7 +75,6 @@ pub(crate) struct SubmitArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment application withdraw`.
 #[derive(Debug, Args)]
 pub(crate) struct WithdrawArguments {
     #[command(flatten)]
@@ -89,7 +86,6 @@ pub(crate) struct WithdrawArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment application approve`.
 #[derive(Debug, Args)]
 pub(crate) struct ApproveArguments {
     #[command(flatten)]
@@ -103,7 +99,6 @@ pub(crate) struct ApproveArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment application refuse`.
 #[derive(Debug, Args)]
 pub(crate) struct RefuseArguments {
     #[command(flatten)]

@@ -3,11 +3,11 @@
 use std::cell::OnceCell;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-use muniment_audit::network::{self, Ending};
-use muniment_audit::{Options, Outcome, Report, Runs, StateFile, directory};
+use muniment_audit::network::Ending;
+use muniment_audit::{Options, Outcome, Report, Runs, StateFile, directory, network};
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_io::{UsageError, console};
@@ -22,7 +22,6 @@ use crate::options::OutputFormat;
 /// Without a terminal, a progress line is printed each time this many leaves have been audited.
 const PROGRESS_LEAVES: u64 = 1_000_000;
 
-/// Commands of `muniment audit`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuditCommand {
     /// Recompute every hash, signature and verdict of a ledger, and say what could not be recomputed.
@@ -32,7 +31,6 @@ pub(crate) enum AuditCommand {
     Run(AuditArguments),
 }
 
-/// Arguments of `muniment audit run`.
 #[derive(Debug, Args)]
 pub(crate) struct AuditArguments {
     /// Data directory of a stopped member or replica. It is not changed.
@@ -89,7 +87,7 @@ pub(super) fn of_directory(dir: &Path, arguments: &AuditArguments) -> anyhow::Re
 pub(super) async fn of_network(client: &Client, arguments: &AuditArguments) -> anyhow::Result<Exit> {
     if arguments.state.is_some() && stale::is_allowed() {
         let reason = "a node that lags would look like a ledger that lost leaves";
-        return Err(UsageError(format!("--state cannot be used with --stale: {reason}")).into());
+        bail!(UsageError(format!("--state cannot be used with --stale: {reason}")));
     }
     let state = arguments.state.as_deref().map(StateFile::open).transpose()?;
 

@@ -28,7 +28,6 @@ use crate::time_input::first_time;
 
 const COLUMNS: &[&str] = &["leaf", "state", "grantor", "grantee", "data_sets", "from", "to"];
 
-/// Commands of `muniment authorisation`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuthorisationCommand {
     /// Allow a bureau or party to use your data. By default it starts now, and has no limits.
@@ -51,7 +50,6 @@ pub(crate) enum AuthorisationCommand {
     Show(show::ShowArguments),
 }
 
-/// Arguments of `muniment authorisation list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Only the grants that your bureau gave.
@@ -71,7 +69,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment authorisation review`.
 #[derive(Debug, Args)]
 pub(crate) struct ReviewArguments {
     /// The time of the review, such as 2027-01-01. A day means its start. Default: now.
@@ -248,8 +245,9 @@ async fn review(
 
 /// Each side's counter beside today's quota. They are one member's word.
 pub(super) fn rows_used(state: &AuthorisationState) -> String {
-    let current = state.versions.iter().rfind(|it| it.effective_ms <= now().0).or(state.versions.first());
-    let quota = current.map(|it| it.quota_rows).filter(|rows| *rows > 0);
+    let current =
+        state.versions.iter().rfind(|version| version.effective_ms <= now().0).or(state.versions.first());
+    let quota = current.map(|version| version.quota_rows).filter(|rows| *rows > 0);
     let quota = quota.map_or_else(|| "no quota".to_owned(), |rows| format!("quota {rows} for each"));
     format!(
         "provider {}, consumer {}; {quota} (today's counters, not proven)",

@@ -1,22 +1,18 @@
 //! `muniment bridge`: arguments and output. `muniment-bridge` does the work.
 
-use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::anyhow;
 use clap::Args;
 use muniment_bridge::{Bridge, BridgeError, Config, Context};
 use muniment_client::Client;
 use muniment_io::{UsageError, console};
-use muniment_log_parser::Mapping;
-use muniment_log_parser::built_in;
+use muniment_log_parser::{Mapping, built_in};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::cli::Connection;
 use crate::contexts;
 use crate::exit::Exit;
 
-/// Arguments of `muniment bridge`.
 #[derive(Debug, Args)]
 pub(crate) struct BridgeArguments {
     /// The bridge's configuration, in TOML.
@@ -34,18 +30,15 @@ pub(super) async fn run(
     key_file: &Path,
     arguments: BridgeArguments,
 ) -> anyhow::Result<Exit> {
-    let log = tracing_subscriber::fmt().with_target(false).with_ansi(std::io::stderr().is_terminal());
-    log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
+    super::start_logging()?;
     let mut terminated = signal(SignalKind::terminate())?;
     let config = Config::read(&arguments.file).map_err(|error| UsageError(error.to_string()))?;
     let open = |name: Option<&str>| {
         let named = name.map(|name| Connection { context: Some(name.to_owned()), ..connection.clone() });
         let (client, import_key) =
             named.as_ref().map_or_else(|| Ok((client.clone(), key_file.to_owned())), contexts::client)?;
-        let (bureau, certificate) = (
-            super::follow_up::own_bureau(&client)?,
-            contexts::certificate(named.as_ref().unwrap_or(connection))?,
-        );
+        let bureau = super::follow_up::own_bureau(&client)?;
+        let certificate = contexts::certificate(named.as_ref().unwrap_or(connection))?;
         Ok(Context { client, bureau, certificate, import_key, is_new_key: arguments.new_key })
     };
     let bridge =

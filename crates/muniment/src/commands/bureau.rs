@@ -16,7 +16,6 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::Rows;
 
-/// Commands of `muniment bureau`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BureauCommand {
     /// List the bureaus with their numbers, names and roles, and whether they have a member.
@@ -28,7 +27,6 @@ pub(crate) enum BureauCommand {
     Suspend(SuspendArguments),
 }
 
-/// Arguments of `muniment bureau suspend`.
 #[derive(Debug, Args)]
 pub(crate) struct SuspendArguments {
     /// The bureau, by name or number.
@@ -42,7 +40,6 @@ pub(crate) struct SuspendArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment bureau list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Output format.
@@ -93,6 +90,7 @@ fn list(
         "membership",
         "identifiers",
     ]);
+
     let trust = client.current_trust();
     for (number, Bureau { member, state: bureau }) in bureaus {
         let is_member =
@@ -102,6 +100,7 @@ fn list(
             (false, false) => "left",
             (false, true) => "none",
         };
+
         let state = if bureau.is_suspended { "suspended" } else { "active" };
         let roles = roles(bureau.roles());
         let identifiers = parties.of(BureauNumber(number)).map_or(&[][..], |list| &list.own_names);
@@ -125,6 +124,7 @@ fn list(
             BureauJson { number, member, code, name, region, roles, state, membership, identifiers },
         );
     }
+
     rows.print(arguments.output)?;
     Ok(Exit::Ok)
 }

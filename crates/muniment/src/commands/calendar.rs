@@ -13,7 +13,6 @@ use crate::failure;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
 
-/// Commands of `muniment calendar`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CalendarCommand {
     /// Propose a year's whole calendar. Requires an administrator's certificate.
@@ -22,7 +21,6 @@ pub(crate) enum CalendarCommand {
     Show(ShowArguments),
 }
 
-/// Arguments of `muniment calendar propose`.
 #[derive(Debug, Args)]
 pub(crate) struct ProposeArguments {
     /// The year.
@@ -38,7 +36,6 @@ pub(crate) struct ProposeArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment calendar show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     /// The year. Default: this year.

@@ -1,5 +1,6 @@
 //! `muniment case`: a supervisor's cases against bureaus.
 
+use anyhow::bail;
 use clap::{Args, Subcommand};
 use muniment_client::{Client, Prepared};
 use muniment_core::follow_up::CaseGround;
@@ -24,7 +25,6 @@ use crate::time_input::deadline;
 
 const OUTCOMES: [v1::Result; 3] = [v1::Result::Upheld, v1::Result::PartlyUpheld, v1::Result::Dismissed];
 
-/// Commands of `muniment case`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CaseCommand {
     /// List the cases that you may read, oldest first: those against your bureau, or all for an auditor.
@@ -41,7 +41,6 @@ pub(crate) enum CaseCommand {
     Close(CloseArguments),
 }
 
-/// Arguments of `muniment case list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Select the cases against this bureau.
@@ -60,7 +59,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment case show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     /// The leaf that opened it.
@@ -76,7 +74,6 @@ pub(crate) struct ShowArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment case open`.
 #[derive(Debug, Args)]
 pub(crate) struct OpenArguments {
     /// The records that it is about, at most 64.
@@ -102,14 +99,13 @@ pub(crate) struct OpenArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment case close`.
 #[derive(Debug, Args)]
 pub(crate) struct CloseArguments {
     /// The leaf that opened it.
     #[arg(value_name = "CASE")]
     case: u64,
     /// The decision.
-    #[arg(long, value_parser = one_of(&OUTCOMES, |it| ["", "upheld", "partly-upheld", "dismissed"][it as usize]))]
+    #[arg(long, value_parser = one_of(&OUTCOMES, |outcome| ["", "upheld", "partly-upheld", "dismissed"][outcome as usize]))]
     outcome: v1::Result,
     /// The reasons. They are permanent: name no person.
     #[arg(long, value_parser = follow_up::one_line)]
@@ -131,15 +127,15 @@ pub(crate) async fn run(
         require_rules(client, RulesVersion::FOLLOW_UP).await?;
     }
     let ledger = stale::reported(client, false);
-    let reader = || Box::pin(Evaluator::open(&ledger, UnixMillis(0)));
+    let evaluator = || Box::pin(Evaluator::open(&ledger, UnixMillis(0)));
 
     match command {
         CaseCommand::List(arguments) => Box::pin(list(connection, client, &arguments)).await,
         CaseCommand::Show(arguments) => Box::pin(show(connection, client, &arguments)).await,
-        CaseCommand::Open(arguments) => Box::pin(open(client, &mut reader().await?, arguments)).await,
+        CaseCommand::Open(arguments) => Box::pin(open(client, &mut evaluator().await?, arguments)).await,
         CaseCommand::Close(CloseArguments { case, outcome, text, corrections_until, output }) => {
-            let mut reader = reader().await?;
-            let (record, uncovered) = reader
+            let mut evaluator = evaluator().await?;
+            let (record, uncovered) = evaluator
                 .closing(LeafIndex(case), (outcome, text.clone()), corrections_until.map(LeafIndex))
                 .await?;
             write(client, &follow_up::prepare(client, record, "--text", &text)?, output).await?;
@@ -148,7 +144,8 @@ pub(crate) async fn run(
                     "leaf {leaf} is upheld without some corrections: they came later, or are too many"
                 ))?;
             }
-            let mut reviewed = reader.reviewed_by(LeafIndex(case)).filter(|_| outcome != v1::Result::Upheld);
+            let mut reviewed =
+                evaluator.reviewed_by(LeafIndex(case)).filter(|_| outcome != v1::Result::Upheld);
             Ok(reviewed.try_for_each(|earlier| {
                 console::note(format_args!(
                     "the latest closing counts: case {earlier} no longer establishes the same findings"
@@ -174,11 +171,11 @@ async fn list(connection: &Connection, client: &Client, arguments: &ListArgument
     let cases = Vec::from_iter(all.list.iter().filter(is_wanted));
 
     if arguments.output == RowsFormat::Json {
-        print_json(&cases.iter().map(|it| it.to_json(bureaus)).collect::<Value>())?;
+        print_json(&cases.iter().map(|case| case.to_json(bureaus)).collect::<Value>())?;
     } else {
         sheet::print_each(
             Case::COLUMNS,
-            |visit| cases.iter().try_for_each(|it| visit(it.cells(bureaus))),
+            |visit| cases.iter().try_for_each(|case| visit(case.cells(bureaus))),
             arguments.output,
         )?;
     }
@@ -199,41 +196,48 @@ async fn list(connection: &Connection, client: &Client, arguments: &ListArgument
 async fn show(connection: &Connection, client: &Client, arguments: &ShowArguments) -> anyhow::Result<()> {
     let ledger = stale::reported(client, arguments.unproven);
     let source = Reading::open(connection, ledger, &arguments.store, Need::Current).await?;
-    let mut reader = source.evaluator().await?;
+    let mut evaluator = source.evaluator().await?;
 
-    let leaf = reader.case(LeafIndex(arguments.case))?.leaf;
-    for case in reader.judged_cases(|it| it.leaf == leaf).await? {
-        let (findings, bureaus) = (reader.findings_of_case(&case).await?, &reader.bureaus);
+    let leaf = evaluator.case(LeafIndex(arguments.case))?.leaf;
+    for case in evaluator.judged_cases(|case| case.leaf == leaf).await? {
+        let findings = evaluator.findings_of_case(&case).await?;
+        let bureaus = &evaluator.bureaus;
         source.finish();
 
         let cells = Case::COLUMNS.iter().copied().zip(case.cells(bureaus));
+
         let mut lines: Vec<_> = cells.filter(|(name, cell)| !cell.is_empty() && *name != "outcome").collect();
         lines.extend(
-            findings.iter().map(|it| ("finding", format!("leaf {}: {}", it.leaf, it.in_words(bureaus)))),
+            findings
+                .iter()
+                .map(|finding| ("finding", format!("leaf {}: {}", finding.leaf, finding.in_words(bureaus)))),
         );
-        lines.extend(case.replies.iter().map(|it| ("reply", it.in_words(bureaus))));
-        lines.extend(case.closing_in_words().map(|it| ("outcome", it)));
+        lines.extend(case.replies.iter().map(|reply| ("reply", reply.in_words(bureaus))));
+        lines.extend(case.closing_in_words().map(|text| ("outcome", text)));
+
         print_one(arguments.output, &lines, &case.to_json(bureaus))?;
     }
     Ok(())
 }
 
-async fn open(client: &Client, reader: &mut Evaluator<'_>, arguments: OpenArguments) -> anyhow::Result<()> {
+async fn open(
+    client: &Client,
+    evaluator: &mut Evaluator<'_>,
+    arguments: OpenArguments,
+) -> anyhow::Result<()> {
     let OpenArguments { leaves, against, kind, answer_by, ground: text, confidential, output } = arguments;
     if answer_by <= now() {
-        return Err(UsageError(format!(
-            "--answer-by is {}, which has passed: give a later time",
-            time(answer_by)
-        ))
-        .into());
+        bail!(UsageError(format!("--answer-by is {}, which has passed: give a later time", time(answer_by))));
     }
-    let ground = CaseGround { bureau: reader.bureaus.find(&against)?, kind, answer_by, text };
+
+    let ground = CaseGround { bureau: evaluator.bureaus.find(&against)?, kind, answer_by, text };
     let (mut record, is_party) =
-        reader.opening(&ground, &leaves.into_iter().map(LeafIndex).collect()).await?;
+        evaluator.opening(&ground, &leaves.into_iter().map(LeafIndex).collect()).await?;
     if confidential {
-        (record.visibility, record.supervisor) =
-            (Visibility::Hidden.into(), follow_up::own_bureau(client)?.0);
+        record.visibility = Visibility::Hidden.into();
+        record.supervisor = follow_up::own_bureau(client)?.0;
     }
+
     write(client, &follow_up::prepare(client, record, "--ground", &ground.text)?, output).await?;
     if is_party {
         console::note("your bureau is a party to these records, so its closing will change no finding")?;

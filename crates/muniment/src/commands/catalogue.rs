@@ -18,7 +18,6 @@ use crate::options::OutputFormat;
 use crate::proto_json;
 use crate::rows::{print_one, row_limit};
 
-/// Commands of `muniment catalogue`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CatalogueCommand {
     /// Publish the description of a data set. Every bureau can read it, unless it is confidential.
@@ -33,7 +32,6 @@ pub(crate) enum CatalogueCommand {
     Show(ShowArguments),
 }
 
-/// Arguments of `muniment catalogue list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Parts of the title or the code. An entry must have all of them.
@@ -53,7 +51,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment catalogue show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     /// The data set's code or title.

@@ -15,7 +15,6 @@ use crate::cli::Connection;
 use crate::contexts;
 use crate::exit::Exit;
 
-/// Commands of `muniment certificate`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CertificateCommand {
     /// Revoke a certificate of your bureau in the ledger. Requires an administrator's certificate.
@@ -47,14 +46,18 @@ impl Named {
         if let Some(key) = text.strip_prefix("key=").and_then(super::record::hex) {
             return Ok((Hash(key), None));
         }
+
         if super::record::hex::<32>(text).is_some() {
             return Err(UsageError("a fingerprint does not identify a key: give the certificate's file, or `key=…` as in a member's log".to_owned()));
         }
-        let (certificate, file) = (Certificate::read(&self.certificate)?, self.certificate.display());
+
+        let certificate = Certificate::read(&self.certificate)?;
         if certificate.trust_domain != own.trust_domain {
-            let (found, own) = (certificate.trust_domain, &own.trust_domain);
             return Err(UsageError(format!(
-                "{file} belongs to {found}, not to {own}: use a context of that bureau"
+                "{} belongs to {}, not to {}: use a context of that bureau",
+                self.certificate.display(),
+                certificate.trust_domain,
+                own.trust_domain
             )));
         }
         Ok((certificate.key, Some(certificate)))

@@ -16,7 +16,6 @@ use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
 use crate::rows::{Rows, print_one};
 
-/// Commands of `muniment checkpoint`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum CheckpointCommand {
     /// Show the latest cosigned checkpoint.
@@ -34,7 +33,6 @@ pub(crate) enum CheckpointCommand {
     Compare(CompareArguments),
 }
 
-/// Arguments of `muniment checkpoint show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     /// Wait for a checkpoint with at least this many leaves.
@@ -45,7 +43,6 @@ pub(crate) struct ShowArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment checkpoint save`.
 #[derive(Debug, Args)]
 pub(crate) struct SaveArguments {
     /// The file to write.
@@ -53,7 +50,6 @@ pub(crate) struct SaveArguments {
     file: PathBuf,
 }
 
-/// Arguments of `muniment checkpoint compare`.
 #[derive(Debug, Args)]
 pub(crate) struct CompareArguments {
     /// Output format.
@@ -90,6 +86,7 @@ async fn save(client: &Client, arguments: &SaveArguments) -> anyhow::Result<Exit
     if !stale::is_allowed() {
         size = client.statistics(stale::freshness()).await?.header.map(|header| TreeSize(header.tree_size));
     }
+
     let mut checkpoint = match client.checkpoint(size).await {
         Err(error) if size == Some(TreeSize(0)) && is_absent(&error) => {
             console::note("the ledger has no records yet, so no checkpoint was saved")?;
@@ -97,6 +94,7 @@ async fn save(client: &Client, arguments: &SaveArguments) -> anyhow::Result<Exit
         }
         checkpoint => checkpoint?,
     };
+
     // A receipt can then end with exactly these bytes.
     checkpoint.sort_lines();
     OutputFile::Checkpoint.write(&arguments.file, checkpoint.to_note().as_bytes())?;

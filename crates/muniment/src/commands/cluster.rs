@@ -18,7 +18,6 @@ use crate::exit::Exit;
 use crate::proto_json;
 use crate::rows::Rows;
 
-/// Commands of `muniment cluster`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
     /// Show the status of every endpoint.
@@ -42,7 +41,6 @@ pub(crate) enum ClusterCommand {
     Upgrade(upgrade::UpgradeArguments),
 }
 
-/// Arguments of `muniment cluster drain`.
 #[derive(Debug, Args)]
 pub(crate) struct DrainArguments {
     /// Code of the member's bureau.
@@ -53,7 +51,6 @@ pub(crate) struct DrainArguments {
     wait: u64,
 }
 
-/// Arguments of `muniment cluster status`.
 #[derive(Debug, Args)]
 pub(crate) struct StatusArguments {
     /// Output format.
@@ -101,13 +98,17 @@ enum Response {
 async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<Exit> {
     let mut rows = Rows::new(COLUMNS);
     let mut failed = Vec::new();
-    let (mut responded, mut writes, mut silent) = (0, 0, Vec::new());
+    let mut silent = Vec::new();
+    let mut has_responded = false;
+    let mut accepts_writes = false;
+
     for (endpoint, status) in client.status().await {
         match status {
             Ok(status) => {
-                responded += 1;
-                writes += u64::from(status.node.as_ref().is_some_and(may_write));
+                has_responded = true;
+                accepts_writes |= status.node.as_ref().is_some_and(may_write);
                 silent.extend(silent_peers_warning(&status));
+
                 let mut json = proto_json::to_json("muniment.admin.v1.GetStatusResponse", &status)?;
                 // Protobuf's JSON omits an empty string, but scripts rely on this field with any build.
                 json["commit"] = status.commit.as_str().into();
@@ -125,7 +126,8 @@ async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<
             }
         }
     }
-    if responded > 0 {
+
+    if has_responded {
         for error in &failed {
             console::note(format_args!("muniment: {error}; {}", error.advice()))?;
         }
@@ -133,8 +135,9 @@ async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<
         for report in &silent {
             console::note(format_args!("muniment: {report}"))?;
         }
-        return Ok(if writes > 0 { Exit::Ok } else { Exit::Undecidable });
+        return Ok(if accepts_writes { Exit::Ok } else { Exit::Undecidable });
     }
+
     // Report only the first error. The cause is usually shared: no administrator's certificate, or no
     // reachable member.
     match failed.into_iter().next() {
@@ -192,7 +195,7 @@ async fn drain(client: &Client, arguments: &DrainArguments) -> anyhow::Result<Ex
 /// Describes the progress of a member that is fetching and verifying a snapshot.
 fn describe_progress(progress: CatchUp) -> String {
     let CatchUp { fetched_bytes, bytes, checked_leaves, leaves, seconds_left, .. } = progress;
-    let (fetched, all) = (HumanBytes(fetched_bytes), HumanBytes(bytes));
+    let [fetched, all] = [fetched_bytes, bytes].map(HumanBytes);
     match seconds_left {
         Some(left) if leaves > 0 => format!("verified {checked_leaves} of {leaves} leaves, {left} s left"),
         None if leaves > 0 => format!("verifying {leaves} leaves"),
@@ -205,6 +208,7 @@ fn describe_progress(progress: CatchUp) -> String {
 fn cells(endpoint: &str, status: &GetStatusResponse) -> Vec<String> {
     let node = status.node.clone().unwrap_or_default();
     let short = |name: &str, prefix: &str| name.strip_prefix(prefix).unwrap_or(name).to_lowercase();
+
     let mut state = short(node.state().as_str_name(), "NODE_STATE_");
     if !node.state_reason.is_empty() {
         state = format!("{state}: {}", node.state_reason);
@@ -223,6 +227,7 @@ fn cells(endpoint: &str, status: &GetStatusResponse) -> Vec<String> {
             _ => format!("{state}: no majority for {seconds} s, nodes {} missing", missing.join(", ")),
         };
     }
+
     vec![
         endpoint.to_owned(),
         node.node_id.to_string(),

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use muniment_admin::{Certificate, founders};
 use muniment_client::contexts::{Context, ContextAuthority, Contexts, resolve};
@@ -15,7 +15,6 @@ use crate::options::OutputFormat;
 use crate::rows::{Rows, print_one};
 use crate::{contexts, secret};
 
-/// Commands of `muniment context`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContextCommand {
     /// Create a context, or update the given settings of an existing one.
@@ -30,7 +29,6 @@ pub(crate) enum ContextCommand {
     Show(ShowArguments),
 }
 
-/// Arguments of `muniment context set`.
 #[derive(Debug, Args)]
 pub(crate) struct SetArguments {
     /// Context name.
@@ -93,7 +91,6 @@ pub(crate) struct SetArguments {
     short_receipts: Option<bool>,
 }
 
-/// Arguments of `muniment context use`.
 #[derive(Debug, Args)]
 pub(crate) struct UseArguments {
     /// Context name.
@@ -101,7 +98,6 @@ pub(crate) struct UseArguments {
     name: String,
 }
 
-/// Arguments of `muniment context list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Output format.
@@ -109,7 +105,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment context show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     /// Context name.
@@ -150,11 +145,13 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
     };
     let authorities: Vec<ContextAuthority> =
         arguments.authorities.iter().map(|text| authority(text)).collect();
+
     let old = before.as_ref();
     let list = |new: Vec<String>, old: Option<&Vec<String>>| {
         if new.is_empty() { old.cloned().unwrap_or_default() } else { new }
     };
     let stream_key = arguments.stream_key.map(absolute);
+
     let mut context = Context {
         endpoints: list(arguments.endpoints, old.map(|old| &old.endpoints)),
         certificate: given(arguments.certificate, old.map(|old| old.certificate.clone()), "--certificate")?,
@@ -165,15 +162,16 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
             authorities
         },
         trust: given(arguments.trust, old.map(|old| old.trust.clone()), "--trust")?,
-        state: arguments.state.map(absolute).or_else(|| old.and_then(|old| old.state.clone())),
+        state: arguments.state.map(absolute).or_else(|| old?.state.clone()),
         store: arguments.store.map(absolute).or_else(|| old?.store.clone()).filter(|_| !arguments.no_store),
-        import_key: arguments.import_key.map(absolute).or_else(|| old.and_then(|old| old.import_key.clone())),
+        import_key: arguments.import_key.map(absolute).or_else(|| old?.import_key.clone()),
         admission_key: arguments.admission_key.map(absolute).or_else(|| old?.admission_key.clone()),
         stream_key: stream_key.clone().or_else(|| old?.stream_key.clone()),
-        bureau: arguments.bureau.or_else(|| old.and_then(|old| old.bureau)),
+        bureau: arguments.bureau.or_else(|| old?.bureau),
         trusted_member: arguments.trusted_member.clone().or_else(|| old?.trusted_member.clone()),
         short_receipts: arguments.short_receipts.or(old.map(|old| old.short_receipts)).unwrap_or(false),
     };
+
     if let Some(founding) = &arguments.founding {
         founders::add(&mut context, file, founding)?;
     }
@@ -186,10 +184,12 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
     if let Some(domain) = &arguments.trusted_member {
         check_trusted_member(&context, file, domain)?;
     }
+
     if let Some(key) = stream_key.filter(|key| !key.exists()) {
         secret::create(&key, "stream key", &secret::random()?)
             .with_context(|| format!("cannot create the stream key {}", key.display()))?;
     }
+
     contexts.current.get_or_insert_with(|| arguments.name.clone());
     contexts.contexts.insert(arguments.name, context);
     contexts.write(file)?;
@@ -200,14 +200,14 @@ fn set(mut contexts: Contexts, file: &Path, arguments: SetArguments) -> anyhow::
 fn check_trusted_member(context: &Context, file: &Path, domain: &str) -> anyhow::Result<()> {
     if Certificate::read(&resolve(file, &context.certificate))?.outside.is_none() {
         let why = "--trusted-member is only for a bureau without a member: yours trusts its own nodes";
-        return Err(UsageError(why.to_owned()).into());
+        bail!(UsageError(why.to_owned()));
     }
 
     let known: Vec<&str> =
         context.authorities.iter().filter_map(|authority| authority.trust_domain.as_deref()).collect();
     if !known.contains(&domain) {
         let why = format!("no member has the trust domain {domain:?}: name one of {}", known.join(", "));
-        return Err(UsageError(why).into());
+        bail!(UsageError(why));
     }
     Ok(())
 }
@@ -240,6 +240,7 @@ fn list(contexts: &Contexts, arguments: &ListArguments) -> anyhow::Result<Exit> 
             ContextJson { name, current: Some(is_current), context },
         );
     }
+
     rows.print(arguments.output)?;
     Ok(Exit::Ok)
 }
@@ -253,6 +254,7 @@ fn show(name: &str, context: &Context, arguments: &ShowArguments) -> anyhow::Res
         ("key", shown(&context.key)),
         ("trust", shown(&context.trust)),
     ];
+
     for authority in &context.authorities {
         let domain = authority.trust_domain.as_deref().unwrap_or("own trust domain");
         lines.push(("authority", format!("{domain}: {}", shown(&authority.ca))));
@@ -261,9 +263,7 @@ fn show(name: &str, context: &Context, arguments: &ShowArguments) -> anyhow::Res
         lines.extend(key.as_deref().map(|key| (label, shown(key))));
     }
     lines.extend(context.store.as_deref().map(|store| ("store", shown(store))));
-    if let Some(bureau) = context.bureau {
-        lines.push(("bureau", bureau.to_string()));
-    }
+    lines.extend(context.bureau.map(|bureau| ("bureau", bureau.to_string())));
     lines.extend(context.trusted_member.clone().map(|domain| ("trusted member", domain)));
     lines.extend(context.short_receipts.then(|| ("receipts", "short".to_owned())));
 

@@ -16,7 +16,6 @@ use crate::options::OutputFormat;
 use crate::progress_bar::Bar;
 use crate::verify::package;
 
-/// Commands of `muniment evidence`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum EvidenceCommand {
     /// Write up to 10,000 records to a package, with all that is needed to verify them offline.
@@ -31,7 +30,6 @@ pub(crate) enum EvidenceCommand {
     Export(Box<ExportArguments>),
 }
 
-/// Arguments of `muniment evidence export`.
 #[derive(Debug, Args)]
 pub(crate) struct ExportArguments {
     /// The zip file to create, if the name ends with `.zip`; otherwise the directory.
@@ -67,12 +65,14 @@ pub(super) async fn run(client: &Client, command: EvidenceCommand) -> anyhow::Re
     let tokens = authorities
         .as_ref()
         .map_or(if arguments.opaque { Tokens::Opaque } else { Tokens::Any }, Tokens::Under);
+
     let stamps_by = match &arguments.stamps_by {
         Some(name) => Bureaus::read(client, stale::freshness()).await?.find(name)?,
         None => client
             .bureau()
             .ok_or_else(|| UsageError("the context has no bureau: add --stamps-by".to_owned()))?,
     };
+
     let leaves: Vec<LeafIndex> = arguments.leaves.iter().copied().map(LeafIndex).collect();
     let corrected;
     let (wanted, mut warnings) = if leaves.is_empty() {
@@ -82,15 +82,25 @@ pub(super) async fn run(client: &Client, command: EvidenceCommand) -> anyhow::Re
     } else {
         (Wanted::Leaves(&leaves), Vec::new())
     };
+
     let bar = Bar::new();
-    let (target, freshness) = (&arguments.target, stale::freshness());
+    let target = &arguments.target;
+    let freshness = stale::freshness();
     let short_receipts = arguments.short_receipts || client.has_short_receipts();
-    let options =
-        Options { target, freshness, stamps_by, tokens, short_receipts, progress: &|it| bar.show(it) };
+    let options = Options {
+        target,
+        freshness,
+        stamps_by,
+        tokens,
+        short_receipts,
+        progress: &|progress| bar.show(progress),
+    };
     let exported = Box::pin(export(client, wanted, &options)).await;
     drop(bar);
     let (package, skipped) = exported?;
+
     package::print(&package, arguments.output)?;
+
     warnings.extend(skipped);
     warnings.extend((package.stamp_counts().not_stamped > 0).then(|| {
         format!(

@@ -4,11 +4,10 @@
 
 mod own_follower;
 
-use std::io::IsTerminal as _;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow, bail};
+use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use muniment_admin::{Certificate, Role};
 use muniment_client::Client;
@@ -27,7 +26,6 @@ use crate::exit::{Exit, Missing};
 const STORE_HELP: &str = "The directory for findings and totals, which this command keeps current unless another does. \
     Default: the context's store; or else, without --serve, one in its state directory once the ledger is large";
 
-/// Arguments of `muniment explore`.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, mut_arg("store", |store| store.help(STORE_HELP)))]
 pub(crate) struct ExploreArguments {
@@ -85,7 +83,9 @@ impl ExploreArguments {
             .as_ref()
             .map(|(ExploreCommand::Who { settings, .. } | ExploreCommand::Ping { settings })| settings);
         let Some(file) = named.or(self.serve.as_ref()) else { return Ok(given.clone()) };
-        let (Settings { contexts, context, .. }, given) = (Settings::read(file)?, given.clone());
+
+        let Settings { contexts, context, .. } = Settings::read(file)?;
+        let given = given.clone();
         Ok(Connection { config: contexts.or(given.config), context: context.or(given.context), ..given })
     }
 }
@@ -104,6 +104,7 @@ pub(super) async fn run(
         deadlines: arguments.deadlines.into(),
         store: None,
     };
+
     if let Some(ExploreCommand::Who { trace, settings }) = &arguments.command {
         let what =
             format!("nobody in {} has that tag: list former staff there, without roles", settings.display());
@@ -129,6 +130,7 @@ pub(super) async fn run(
     } else {
         (Local::explorer(api, port).await?, "reads")
     };
+
     console::result(&local.address)?;
     console::note(format_args!(
         "open this address in a browser, and keep it private: it {rights} as context {context}. Ctrl-C ends it"
@@ -138,16 +140,19 @@ pub(super) async fn run(
 }
 
 async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result<Exit> {
-    let log = tracing_subscriber::fmt().with_target(false).with_ansi(std::io::stderr().is_terminal());
-    log.with_writer(std::io::stderr).try_init().map_err(|error| anyhow!("start logging: {error}"))?;
+    super::start_logging()?;
+
     if check_certificate(connection)? == Role::Client {
         console::note(
             "this certificate may do more than the console needs: issue one with the role `console` or `clerk`",
         )?;
     }
-    let (settings, mut terminated) = (Settings::read(file)?, signal(SignalKind::terminate())?);
+
+    let settings = Settings::read(file)?;
+    let mut terminated = signal(SignalKind::terminate())?;
     let (private_client, _) = contexts::client(connection)?;
     let server = Server::bind(api, private_client, file, &settings)?;
+
     console::result(format_args!("listening on {}", settings.socket.display()))?;
     server.serve(async move { terminated.recv().await.unwrap_or_default() }).await?;
     Ok(Exit::Ok)

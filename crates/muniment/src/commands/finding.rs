@@ -25,7 +25,6 @@ use crate::cli::Connection;
 use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
 
-/// Commands of `muniment finding`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FindingCommand {
     /// List the findings that concern your bureau, in the order in which the ledger accepted their records.
@@ -84,7 +83,7 @@ pub(super) fn one_of<T: Copy + Send + Sync + 'static>(
     let label = move |value: &T| name(*value).replace('_', "-");
     let labels = all.iter().map(|value| &*label(value).leak());
     PossibleValuesParser::new(labels)
-        .try_map(move |text| all.iter().find(|it| label(it) == text).copied().ok_or("unknown"))
+        .try_map(move |text| all.iter().find(|value| label(value) == text).copied().ok_or("unknown"))
 }
 
 /// `import_key` is a file of the context, beside which others may be kept.

@@ -14,14 +14,12 @@ use crate::commands::{stale, views};
 use crate::exit::Exit;
 use crate::rows::row_limit;
 
-/// Commands of `muniment flag`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum FlagCommand {
     /// List flagged records.
     List(ListArguments),
 }
 
-/// Arguments of `muniment flag list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Select records with this flag, such as `A01`. May be repeated to match any of several. Default: any
@@ -46,6 +44,7 @@ pub(crate) async fn run(client: &Client, command: FlagCommand) -> anyhow::Result
     // Without `--flag`, match every bit, including those that this build does not know.
     let any = if arguments.flags.is_empty() { u64::MAX } else { 0 };
     let flags_any = arguments.flags.iter().fold(any, |bits, flag| bits | 1 << flag.bit());
+
     let filter = Some(RecordFilter { flags_any, ..RecordFilter::default() });
     let options = ListOptions { from: LeafIndex(arguments.from), filter, ..stale::list_options() };
     let bureaus = Bureaus::read(client, stale::freshness()).await?;
@@ -57,8 +56,8 @@ pub(crate) async fn run(client: &Client, command: FlagCommand) -> anyhow::Result
         limit: row_limit(arguments.limit, arguments.output),
         is_by_time: arguments.period.sorts_by_occurrence(false),
     };
-    let mut reader = selection.reader().await?;
-    let records = Box::pin(selection.read(reader.as_mut(), |_| true)).await?;
+    let mut evaluator = selection.evaluator().await?;
+    let records = Box::pin(selection.read(evaluator.as_mut(), |_| true)).await?;
 
     Box::pin(views::print(client, &records, &bureaus, arguments.output)).await?;
     Ok(Exit::Ok)

@@ -1,6 +1,6 @@
 //! What the commands that write replies and cases share.
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use muniment_client::{Client, Prepared};
 use muniment_core::limits::TEXT_BYTES_MAX;
 use muniment_core::v1::record::Body;
@@ -21,7 +21,7 @@ pub(super) fn own_bureau(client: &Client) -> Result<BureauNumber, UsageError> {
 /// Parses a text for a record, which cannot have line breaks.
 pub(super) fn one_line(text: &str) -> Result<String, String> {
     let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    Some(line).filter(|it| !it.is_empty()).ok_or_else(|| "it is empty".to_owned())
+    Some(line).filter(|line| !line.is_empty()).ok_or_else(|| "it is empty".to_owned())
 }
 
 /// Completes a record, and checks it. `text` is what was typed for `option`.
@@ -35,10 +35,7 @@ pub(super) fn prepare(client: &Client, record: Record, option: &str, text: &str)
     if field_bytes > TEXT_BYTES_MAX {
         let bytes = text.len();
         let most = TEXT_BYTES_MAX + bytes - field_bytes;
-        return Err(UsageError(format!(
-            "{option} has {bytes} bytes, at most {most} are allowed: shorten it"
-        ))
-        .into());
+        bail!(UsageError(format!("{option} has {bytes} bytes, at most {most} are allowed: shorten it")));
     }
 
     let actor = Some(Actor { system: "system:muniment".to_owned(), ..Actor::default() });

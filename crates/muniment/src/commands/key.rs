@@ -12,13 +12,14 @@ use muniment_client::{Client, ListOptions};
 use muniment_core::identifier::Identifier;
 use muniment_core::keys::SigningKey;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{CertificateBound, CertificateRevoked, Record, Time};
+use muniment_core::v1::{CertificateBound, CertificateRevoked};
 use muniment_core::{Kind, LeafIndex, Reason, UnixMillis, key_file, possession};
 use muniment_io::{UsageError, console, now, utc};
 use muniment_proto::submission::Level;
 use muniment_proto::v1::RecordFilter;
 use serde::Serialize;
 
+use super::proposal::submit_body;
 use crate::cli::Connection;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
@@ -43,7 +44,6 @@ pub(crate) enum KeyCommand {
     Revoke(RevokeArguments),
 }
 
-/// Arguments of `muniment key bind`.
 #[derive(Debug, Args)]
 pub(crate) struct BindArguments {
     /// The client's context. Its certificate is bound, and it is updated to use the new key.
@@ -61,7 +61,6 @@ pub(crate) struct BindArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment key revoke`.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArguments {
     /// The certificate's SHA-256 fingerprint in hexadecimal, as `muniment key bind` or OpenSSL prints it.
@@ -95,6 +94,7 @@ async fn revoke(client: &Client, arguments: RevokeArguments) -> anyhow::Result<E
         Some(file) => Certificate::read(file)?.fingerprint.0,
         None => arguments.fingerprint.context("name a fingerprint or a certificate")?,
     };
+
     // Without a time, it takes effect when the ledger accepts it.
     let revoked = CertificateRevoked { fingerprint: fingerprint.to_vec(), ..Default::default() };
     let leaf = append(client, Body::CertificateRevoked(revoked)).await?;
@@ -103,8 +103,7 @@ async fn revoke(client: &Client, arguments: RevokeArguments) -> anyhow::Result<E
 }
 
 async fn append(client: &Client, body: Body) -> anyhow::Result<LeafIndex> {
-    let record = Record { occurred_at: Some(Time::at(now())), body: Some(body), ..Record::default() };
-    let submitted = client.submit(&client.prepare(record)?, Level::Cosigned).await?;
+    let submitted = submit_body(client, body, Level::Cosigned).await?;
     Ok(submitted.place.context("the member named no leaf")?.leaf)
 }
 
@@ -127,6 +126,7 @@ async fn create_and_bind(
 ) -> anyhow::Result<Exit> {
     let file = contexts::file(connection)?;
     let (certificate, out) = locate(connection, &file, &arguments)?;
+
     // The key gets its final name only once it is bound. A running client therefore never loads an unbound
     // key, and an interrupted command finds the key that it may have bound.
     let pending = out.with_added_extension("pending");
@@ -141,8 +141,10 @@ async fn create_and_bind(
             return Err(error);
         }
     };
+
     fs::rename(&pending, &out)
         .with_context(|| format!("rename {} to {}", pending.display(), out.display()))?;
+
     if let Some(name) = &arguments.client {
         let mut contexts = Contexts::read(&file)?;
         let dir = std::path::absolute(resolve(&file, Path::new(".")))?;
@@ -182,10 +184,13 @@ fn locate(
             (resolve(file, &context.certificate), out, current)
         }
     };
+
     let certificate = Certificate::read(&path)?;
     let (_, administrator) = contexts.chosen(connection.context.as_deref(), file)?;
     let own = Certificate::read(&resolve(file, &administrator.certificate))?.trust_domain;
-    let (name, domain) = (path.display(), &certificate.trust_domain);
+
+    let name = path.display();
+    let domain = &certificate.trust_domain;
     let refusal = if *domain != own {
         format!("{name} belongs to {domain}, not to {own}: use that bureau's administrator's context")
     } else if matches!(certificate.role(), Role::Staff | Role::SingleJob) {
@@ -245,9 +250,11 @@ async fn bind(client: &Client, body: CertificateBound) -> anyhow::Result<LeafInd
         Err(error) if is_refused(&error) => error,
         appended => return appended,
     };
+
     let kinds = vec![i32::from(Kind::CertificateBound.number())];
     let filter = Some(RecordFilter { submitter, kinds, ..RecordFilter::default() });
     let mut bindings = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
+
     while let Some(earlier) = bindings.try_next().await? {
         if let Some(Body::CertificateBound(bound)) = earlier.record.and_then(|record| record.body)
             && bound.fingerprint == body.fingerprint

@@ -28,7 +28,6 @@ use crate::cli::RowsFormat;
 use crate::commands::{stale, views};
 use crate::exit::{Exit, Missing};
 
-/// Commands of `muniment licence`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum LicenceCommand {
     /// Tell whether a licence is valid, and optionally record its use.
@@ -68,7 +67,6 @@ pub(crate) enum LicenceCommand {
     Unknown(unknown::UnknownArguments),
 }
 
-/// Arguments of `muniment licence show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     /// The licence's number, such as F-17, or its full SCHEME:VALUE.
@@ -124,17 +122,17 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
     let bureaus = Bureaus::read(client, stale::freshness()).await?;
 
     let ledger = stale::ledger(client, Proof::List);
-    let mut reader = views::selecting_reader(&ledger, UnixMillis(0)).await?;
+    let mut evaluator = views::selecting_evaluator(&ledger, UnixMillis(0)).await?;
 
     let no_corrections = Corrections::default();
-    let corrections = reader.as_ref().map_or(&no_corrections, Evaluator::corrections);
+    let corrections = evaluator.as_ref().map_or(&no_corrections, Evaluator::corrections);
 
     let indexed =
         Box::pin(licence_records::indexed(stale::ledger(client, Proof::OwnBureau), &spellings, corrections))
             .await?;
     let (records, names) = match indexed {
-        Some(found) => Box::pin(select(found, reader.as_mut(), &spellings, &arguments.period)).await?,
-        None => Box::pin(scan(&ledger, reader.as_mut(), &spellings, &arguments.period)).await?,
+        Some(found) => Box::pin(select(found, evaluator.as_mut(), &spellings, &arguments.period)).await?,
+        None => Box::pin(scan(&ledger, evaluator.as_mut(), &spellings, &arguments.period)).await?,
     };
 
     if arguments.output == RowsFormat::Table {
@@ -147,18 +145,20 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
 /// Keeps those of the index's candidates that are the licence's after correction, and are in a period.
 async fn select(
     mut found: Found,
-    mut reader: Option<&mut Evaluator<'_>>,
+    mut evaluator: Option<&mut Evaluator<'_>>,
     spellings: &[String],
     period: &Period,
 ) -> anyhow::Result<(Listing, state::Names)> {
-    if let Some(reader) = &mut reader {
+    if let Some(evaluator) = &mut evaluator {
         let kinds = vec![Kind::LicenceUsed.number().into()];
         let uses = Question { licences: spellings.to_vec(), kinds, ..Question::default() };
-        found
-            .extend(reader.corrected_matches(&[uses]).await?.into_iter().map(|record| (record.leaf, record)));
+        found.extend(
+            evaluator.corrected_matches(&[uses]).await?.into_iter().map(|record| (record.leaf, record)),
+        );
     }
+
     let no_corrections = Corrections::default();
-    let corrections = reader.as_deref().map_or(&no_corrections, Evaluator::corrections);
+    let corrections = evaluator.as_deref().map_or(&no_corrections, Evaluator::corrections);
 
     let mut records = Listing::new();
     let mut names = state::Names::new();
@@ -187,7 +187,7 @@ async fn select(
 /// Lists all licence records, and keeps the licence's in a period.
 async fn scan(
     ledger: &Ledger<'_>,
-    mut reader: Option<&mut Evaluator<'_>>,
+    mut evaluator: Option<&mut Evaluator<'_>>,
     spellings: &[String],
     period: &Period,
 ) -> anyhow::Result<(Listing, state::Names)> {
@@ -196,6 +196,7 @@ async fn scan(
     let kinds = KINDS.iter().map(|kind| i32::from(kind.number())).collect();
     let filter = Some(RecordFilter { kinds, ..RecordFilter::default() });
     let options = ListOptions { filter, ..stale::list_options() };
+
     let mut withheld = 0_u64;
     let mut names = state::Names::new();
     let mut is_match = |record: &LedgerRecord| {
@@ -209,11 +210,11 @@ async fn scan(
     };
     let is_by_time = period.sorts_by_occurrence(true);
     let selection = Selection { ledger, options, period, limit: usize::MAX, is_by_time };
-    let records = selection.read(reader.as_deref_mut(), &mut is_match).await?;
+    let records = selection.read(evaluator.as_deref_mut(), &mut is_match).await?;
 
     let all = Period::default();
     let is_outside = records.is_empty() && *period != all;
-    if is_outside && !(Selection { period: &all, ..selection }).read(reader, is_match).await?.is_empty() {
+    if is_outside && !(Selection { period: &all, ..selection }).read(evaluator, is_match).await?.is_empty() {
         console::note(NONE_IN_PERIOD)?;
     } else if records.is_empty() {
         let text = format!(

@@ -77,15 +77,15 @@ impl Listing {
     /// Turns the answer to some questions into the records that match them with their corrected values.
     pub(super) async fn apply_corrections(
         &mut self,
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         questions: &[Question],
         is_by_time: bool,
     ) -> anyhow::Result<Reselected> {
         if let Some(since) = self.since()? {
-            reader.cover_corrections(since).await?;
+            evaluator.cover_corrections(since).await?;
         }
-        let gained = Box::pin(reader.corrected_matches(questions)).await?;
-        let corrections = reader.corrections();
+        let gained = Box::pin(evaluator.corrected_matches(questions)).await?;
+        let corrections = evaluator.corrections();
 
         let mut lost = Vec::new();
         let mut moved = Vec::new();
@@ -130,8 +130,12 @@ impl Listing {
             .get_mut()
             .write_all(&bytes)
             .on_file("buffer the results in a temporary file (see TMPDIR)")?;
-        let (verdict, is_proven) = (record.stub.verdict, record.included_in.is_some());
-        self.records.insert(key, Entry { offset: self.end, bytes: bytes.len(), verdict, is_proven });
+
+        let is_proven = record.included_in.is_some();
+        self.records.insert(
+            key,
+            Entry { offset: self.end, bytes: bytes.len(), verdict: record.stub.verdict, is_proven },
+        );
         self.end += bytes.len() as u64;
         Ok(())
     }
@@ -197,7 +201,7 @@ pub(crate) enum Beside<'a, 'b> {
     Nothing,
     /// Offline, the owners of names are not known.
     Corrections(&'a Corrections),
-    /// The reader must be prepared for the records.
+    /// The evaluator must be prepared for the records.
     View(&'a RefCell<Evaluator<'b>>),
 }
 
@@ -233,12 +237,14 @@ impl Printer<'_, '_> {
             }
             RowsFormat::Table => {
                 let mut table = Table::new(view::COLUMNS);
+
                 listing.print_each(|record| {
                     table.widen(&self.cells(record));
                     Ok(())
                 })?;
                 console::result(table.head())?;
                 listing.print_each(|record| Ok(console::result(table.line(&self.cells(record)))?))?;
+
                 let raised = listing.records.values().fold(0, |bits, entry| bits | entry.verdict.0);
                 for flag in Verdict(raised).flags() {
                     console::note(format_args!("{}: {}", flag.code(), meaning(flag)))?;
@@ -252,8 +258,8 @@ impl Printer<'_, '_> {
         match self.beside {
             Beside::Nothing => (Vec::new(), None),
             Beside::Corrections(corrections) => (corrections.printed(record), None),
-            Beside::View(reader) => {
-                let view = reader.borrow_mut().view(record);
+            Beside::View(evaluator) => {
+                let view = evaluator.borrow_mut().view(record);
                 (view.corrections.clone(), Some(view))
             }
         }
@@ -267,7 +273,9 @@ impl Printer<'_, '_> {
     }
 
     fn cells(&self, record: &LedgerRecord) -> Vec<String> {
-        let (mut cells, [corrected, meaning]) = (view::cells(record, self.bureaus), self.remarks(record));
+        let mut cells = view::cells(record, self.bureaus);
+        let [corrected, meaning] = self.remarks(record);
+
         if let Some(what) = cells.last_mut() {
             what.extend((!corrected.is_empty()).then(|| format!(" (corrected {corrected})")));
             what.extend((!meaning.is_empty()).then(|| format!(" [{meaning}]")));
@@ -282,7 +290,7 @@ impl Printer<'_, '_> {
         let in_effect = match self.beside {
             Beside::Nothing => Cow::Borrowed(record),
             Beside::Corrections(corrections) => corrections.in_effect(record),
-            Beside::View(reader) => reader.borrow().corrections().in_effect(record),
+            Beside::View(evaluator) => evaluator.borrow().corrections().in_effect(record),
         };
 
         let mut row = sheet::row(&in_effect, self.bureaus)?;

@@ -5,8 +5,10 @@ mod list;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
+use muniment_admin::party_change::left_behind;
+use muniment_admin::sync::Synchronisation;
 use muniment_client::Client;
 use muniment_core::invitation::{JoinRequest, MembershipDocument, NodeEntry, TEXT_BYTES_MAX};
 use muniment_core::roster::{Roster, Standing};
@@ -22,10 +24,7 @@ use crate::contexts::{self, Chosen};
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
-use muniment_admin::party_change::left_behind;
-use muniment_admin::sync::Synchronisation;
 
-/// Commands of `muniment member`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum MemberCommand {
     /// List the members, and the nodes that are proposed, joining or leaving with what they wait for.
@@ -145,18 +144,18 @@ async fn sync(
 async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> anyhow::Result<Exit> {
     let request = read_request(client, &arguments.request)?;
     let invitation = client.draft_invitation(&request).await?;
+
     let code = &request.node().code;
     if invitation.replaces().is_some() != replaces {
         let (has, command) = if replaces { ("no", "invite") } else { ("a", "replace") };
-        return Err(UsageError(format!("{code} has {has} member: use `muniment member {command}`")).into());
+        bail!(UsageError(format!("{code} has {has} member: use `muniment member {command}`")));
     }
+
     let mut roster = client.roster().await?;
     if let Some(open) = find(&roster, code, Standing::Invited) {
         let remedy =
             "`muniment member export` writes its invitation file, and `muniment member cancel` cancels it";
-        return Err(
-            UsageError(format!("{code} is already invited, as node {}: {remedy}", open.node_id)).into()
-        );
+        bail!(UsageError(format!("{code} is already invited, as node {}: {remedy}", open.node_id)));
     }
 
     let body = MembershipDocument::Invitation(invitation.to_string().as_bytes()).to_body();
@@ -167,11 +166,13 @@ async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> 
     // file is left unchanged.
     let mut draft = OutputFile::Roster.create(&file)?;
     draft.write_all(&roster.encode()).with_context(writing)?;
+
     let proposed = proposal::submit(client, body, arguments.output).await;
     if !proposed.as_ref().is_err_and(|error| matches!(Exit::of(error), Exit::Conflict | Exit::NotPermitted)) {
         draft.finish().with_context(writing)?;
     }
     proposed?;
+
     console::note(format_args!(
         "send {} to {code}; it has no secrets\n\
          confirm the join request's fingerprint with {code} over a separate channel: {}",
@@ -182,7 +183,8 @@ async fn invite(client: &Client, arguments: InviteArguments, replaces: bool) -> 
 }
 
 async fn remove(client: &Client, arguments: RemoveArguments, standing: Standing) -> anyhow::Result<Exit> {
-    let (roster, code) = (client.roster().await?, &arguments.code);
+    let roster = client.roster().await?;
+    let code = &arguments.code;
     let node = find(&roster, code, standing).ok_or_else(|| {
         let what = match (standing, find(&roster, code, Standing::Invited)) {
             (Standing::Invited, _) => "has no open invitation: see `muniment member list`",
@@ -191,6 +193,7 @@ async fn remove(client: &Client, arguments: RemoveArguments, standing: Standing)
         };
         Missing(format!("{code} {what}"))
     })?;
+
     let body = MemberRemoved { bureau: node.number.0, node_id: node.node_id.0, reason: arguments.reason };
     // Read this before submitting, because the member that serves it may be the one that leaves.
     let advice = if standing == Standing::Member {
@@ -198,8 +201,10 @@ async fn remove(client: &Client, arguments: RemoveArguments, standing: Standing)
     } else {
         None
     };
+
     proposal::submit(client, Body::MemberRemoved(body), arguments.output).await?;
     advice.map(console::note).transpose()?;
+
     let left = roster.members().members.len() - 1;
     if standing == Standing::Member && left < 3 {
         console::note(format_args!(
@@ -220,7 +225,8 @@ fn read_request(client: &Client, file: &Path) -> anyhow::Result<JoinRequest> {
         .with_context(|| UsageError(format!("read {}", file.display())))?;
     let trust = client.trust();
     let request = JoinRequest::decode(&bytes);
-    let request = request.and_then(|it| it.check_ledger(&trust.origin, trust.suite).map(|()| it));
+    let request =
+        request.and_then(|request| request.check_ledger(&trust.origin, trust.suite).map(|()| request));
     request.map_err(|error| {
         let remedy = format!(
             "ask the bureau for keys/join-request, created with --origin {} --suite {}",

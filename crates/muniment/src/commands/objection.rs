@@ -10,7 +10,6 @@ use super::sharing::{Lines, Starting, Writing, open, words};
 use crate::exit::Exit;
 use crate::time_input::validity_end;
 
-/// Commands of `muniment objection`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ObjectionCommand {
     /// Ask a provider to check a data set.
@@ -19,7 +18,6 @@ pub(crate) enum ObjectionCommand {
     Answer(AnswerArguments),
 }
 
-/// Arguments of `muniment objection raise`.
 #[derive(Debug, Args)]
 pub(crate) struct RaiseArguments {
     /// The data set's code or title.
@@ -40,7 +38,6 @@ pub(crate) struct RaiseArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment objection answer`.
 #[derive(Debug, Args)]
 pub(crate) struct AnswerArguments {
     /// The objection's number, from `muniment waiting`.

@@ -4,7 +4,7 @@ mod create;
 
 use std::path::PathBuf;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use muniment_admin::outside::{Request, check_never_member};
 use muniment_client::Client;
@@ -21,7 +21,6 @@ use super::{key, proposal};
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
 
-/// Commands of `muniment outside`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum OutsideCommand {
     /// Create a certificate, its keys and a context, and the request that a majority must admit.
@@ -47,7 +46,6 @@ pub(crate) enum ProposeCommand {
     Revoke(RevokeArguments),
 }
 
-/// Arguments of `muniment outside admit`.
 #[derive(Debug, Args)]
 pub(crate) struct AdmitArguments {
     /// The file that `muniment outside request` wrote.
@@ -64,7 +62,6 @@ pub(crate) struct AdmitArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment outside revoke`.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArguments {
     /// A leaf that admitted the certificate, as in `muniment record list --kind certificate_bound`.
@@ -87,24 +84,23 @@ pub(super) async fn run(client: &Client, command: ProposeCommand) -> anyhow::Res
 
 async fn admit(client: &Client, arguments: AdmitArguments) -> anyhow::Result<Exit> {
     let request = Request::read(&arguments.request, &client.trust().ledger_id)?;
-    let (file, bureau) = (arguments.request.display(), request.bureau());
+    let file = arguments.request.display();
+    let bureau = request.bureau();
+
     if bureau.0 != arguments.bureau {
         let remedy = "ask for a request with the requester's own number";
-        return Err(
-            UsageError(format!("{file} is for bureau {bureau}, not {}: {remedy}", arguments.bureau)).into()
-        );
+        bail!(UsageError(format!("{file} is for bureau {bureau}, not {}: {remedy}", arguments.bureau)));
     }
     // The error does not show the file's fingerprint, which would invite copying it.
     if request.fingerprint().0 != arguments.fingerprint {
         let remedy = "check it with the requester, and ask for the file again";
-        return Err(UsageError(format!("{file} does not have that fingerprint: {remedy}")).into());
+        bail!(UsageError(format!("{file} does not have that fingerprint: {remedy}")));
     }
     if request.valid_until() <= now() {
         let until = utc(request.valid_until());
-        return Err(
-            UsageError(format!("the certificate in {file} expired at {until}: ask for a new one")).into()
-        );
+        bail!(UsageError(format!("the certificate in {file} expired at {until}: ask for a new one")));
     }
+
     check_never_member(&client.roster().await?, bureau)?;
     match client.bureau_state(bureau, Freshness::Linearizable).await {
         Err(error) if error.reason() == Some(Reason::NotFound) => {
@@ -115,6 +111,7 @@ async fn admit(client: &Client, arguments: AdmitArguments) -> anyhow::Result<Exi
         }
         found => drop(found?),
     }
+
     proposal::submit(client, Body::CertificateBound(request.into_binding()), arguments.output).await
 }
 
@@ -128,9 +125,11 @@ async fn revoke(client: &Client, arguments: RevokeArguments) -> anyhow::Result<E
             return Err(Missing(format!("leaf {leaf} admits no outside certificate: {remedy}")).into());
         }
     };
+
     // Without a time, it takes effect with the last approval.
     let revoked =
         CertificateRevoked { fingerprint: bound.fingerprint, bureau: bound.bureau, reason, effective_ms: 0 };
+
     if client.bureau() == Some(BureauNumber(revoked.bureau)) {
         return revoke_own(client, revoked, output).await;
     }

@@ -5,6 +5,7 @@ mod file;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use anyhow::bail;
 use clap::{ArgGroup, Args, Subcommand};
 use muniment_admin::party_change::holdings;
 use muniment_client::Client;
@@ -29,7 +30,6 @@ use crate::rows::print_sorted;
 /// The longest title in bytes, as for any vocabulary label.
 const TITLE_BYTES_MAX: usize = 256;
 
-/// Commands of `muniment party`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PartyCommand {
     /// List the names that are assigned to bureaus, with their titles.
@@ -45,7 +45,6 @@ pub(crate) enum PartyCommand {
     Remove(RemoveArguments),
 }
 
-/// Arguments of `muniment party list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Only this bureau's list, by name or number.
@@ -56,7 +55,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment party add`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("source").required(true).multiple(true)))]
 #[command(override_usage = "muniment party add [OPTIONS] <BUREAU> [NAME]...")]
@@ -81,7 +79,6 @@ pub(crate) struct AddArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment party remove`.
 #[derive(Debug, Args)]
 pub(crate) struct RemoveArguments {
     /// The bureau that owns the names, by name or number.
@@ -104,10 +101,11 @@ pub(crate) async fn run(client: &Client, command: PartyCommand) -> anyhow::Resul
     let (owner, list, output) = match command {
         PartyCommand::List(arguments) => return print(&bureaus, &parties, &arguments),
         _ if !parties.has_lists() => {
-            let (needed, remedy) =
-                (RulesVersion::PARTIES, "every bureau runs `muniment cluster upgrade` first");
-            return Err(UsageError(format!("party lists need rules version {needed}: {remedy}")).into());
+            let needed = RulesVersion::PARTIES;
+            let remedy = "every bureau runs `muniment cluster upgrade` first";
+            bail!(UsageError(format!("party lists need rules version {needed}: {remedy}")));
         }
+
         PartyCommand::Add(arguments) => {
             let owner = bureaus.find(&arguments.owner)?;
             let mut list = parties.list(owner);
@@ -122,11 +120,13 @@ pub(crate) async fn run(client: &Client, command: PartyCommand) -> anyhow::Resul
         }
         PartyCommand::Remove(arguments) => {
             let owner = bureaus.find(&arguments.owner)?;
-            let (known, mut list) = (parties.list(owner), parties.list(owner));
+            let known = parties.list(owner);
+            let mut list = known.clone();
+
             for typed in &arguments.names {
                 let spelled = entries(typed, "").into_iter().flatten().map(|word| word.code);
                 let codes: Vec<String> =
-                    spelled.chain([typed.clone()]).filter(|it| known.contains_key(it)).collect();
+                    spelled.chain([typed.clone()]).filter(|code| known.contains_key(code)).collect();
                 if codes.is_empty() {
                     let missing = format!("{typed:?} is not on the list of {}", bureaus.name(owner));
                     return Err(Missing(format!("{missing}: see `muniment party list`")).into());
@@ -136,6 +136,7 @@ pub(crate) async fn run(client: &Client, command: PartyCommand) -> anyhow::Resul
             (owner, list, arguments.output)
         }
     };
+
     propose(client, (owner, &bureaus.name(owner)), &parties, list, output).await
 }
 
@@ -150,11 +151,12 @@ struct EntryJson<'a> {
 
 fn print(bureaus: &Bureaus, parties: &Parties, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let only = arguments.owner.as_deref().map(|name| bureaus.find(name)).transpose()?;
-    let lists = parties.bureaus().filter(|it| only.is_none_or(|only| only.0 == it.bureau));
-    let entries = lists.flat_map(|it| it.parties.iter().map(move |word| (it, word)));
-    let active = parties.bureaus().filter(|it| !it.is_suspended).flat_map(|it| &it.parties);
+    let lists = parties.bureaus().filter(|list| only.is_none_or(|only| only.0 == list.bureau));
+    let entries = lists.flat_map(|list| list.parties.iter().map(move |word| (list, word)));
+    let active = parties.bureaus().filter(|list| !list.is_suspended).flat_map(|list| &list.parties);
     let active: BTreeSet<&String> = active.map(|word| &word.code).collect();
-    let entries = entries.filter(|(it, word)| !it.is_suspended || !active.contains(&word.code));
+    let entries = entries.filter(|(list, word)| !list.is_suspended || !active.contains(&word.code));
+
     if arguments.output == RowsFormat::Json {
         let all = entries.map(|(list, word)| EntryJson {
             name: &word.code,
@@ -166,11 +168,12 @@ fn print(bureaus: &Bureaus, parties: &Parties, arguments: &ListArguments) -> any
         print_sorted(&all.collect::<Vec<_>>())?;
         return Ok(Exit::Ok);
     }
-    let rows = entries.map(|(it, word)| {
-        let state = if it.is_suspended { " (suspended)" } else { "" };
+
+    let rows = entries.map(|(list, word)| {
+        let state = if list.is_suspended { " (suspended)" } else { "" };
         vec![
             word.code.clone(),
-            format!("{}{state}", bureaus.name(BureauNumber(it.bureau))),
+            format!("{}{state}", bureaus.name(BureauNumber(list.bureau))),
             word.label.clone(),
         ]
     });
@@ -192,6 +195,7 @@ async fn added(
         Some(name) => inherited(client, bureaus, parties, bureaus.find(name)?).await?,
         None => Vec::new(),
     };
+
     if let Some(path) = &arguments.file {
         words.extend(file::read(path)?);
     }
@@ -213,13 +217,15 @@ async fn inherited(
     former: BureauNumber,
 ) -> anyhow::Result<Vec<Word>> {
     let name = bureaus.name(former);
-    let Some(state) = parties.of(former).filter(|it| it.is_suspended) else {
+    let Some(state) = parties.of(former).filter(|list| list.is_suspended) else {
         let remedy = format!("a majority first approves `muniment bureau suspend {}`", quote(&name));
-        return Err(UsageError(format!("{name} is not suspended, so it keeps its names: {remedy}")).into());
+        bail!(UsageError(format!("{name} is not suspended, so it keeps its names: {remedy}")));
     };
+
     let unowned = holdings(client, Of::Bureau(former.0), note_counting).await?.unowned_names;
     let own = state.own_names.iter().map(|code| Word { code: code.clone(), label: name.clone() });
     let unowned = unowned.into_iter().map(|code| Word { code, label: String::new() });
+
     let mut words = Vec::new();
     for word in own.chain(state.parties.iter().cloned()).chain(unowned) {
         let entry = Entry(&word.code);
@@ -250,7 +256,9 @@ fn entries(name: &str, title: &str) -> Result<Vec<Word>, String> {
 
 /// Builds an entry from user input, normalised to the spelling that records use.
 fn word(name: &str, title: &str) -> Result<Word, String> {
-    let (name, label) = (spelling::text(name), spelling::text(title).into_owned());
+    let name = spelling::text(name);
+    let label = spelling::text(title).into_owned();
+
     let refused = |error: &dyn std::fmt::Display| format!("{name:?} cannot be listed: {error}");
     let code = match name.split_once(':').filter(|_| name.ends_with('*')) {
         // A prefix need not pass its scheme's own check, so it is spelled under a scheme that has none.
@@ -260,6 +268,7 @@ fn word(name: &str, title: &str) -> Result<Word, String> {
     };
     let code = code.map_err(|error| refused(&error))?;
     Entry(&code).check().map_err(|error| refused(&error))?;
+
     if label.len() > TITLE_BYTES_MAX || label.contains(char::is_control) {
         return Err(format!("the title of {code} must be one line of at most {TITLE_BYTES_MAX} bytes"));
     }
@@ -281,12 +290,14 @@ async fn propose(
         return Ok(Exit::Ok);
     }
     if list.len() > ENTRIES_MAX {
-        let (count, remedy) = (list.len(), "replace similar names by a prefix, such as 'org:hefei-*'");
+        let count = list.len();
+        let remedy = "replace similar names by a prefix, such as 'org:hefei-*'";
         let text =
             format!("the list of {owner_name} would have {count} entries, at most {ENTRIES_MAX} are allowed");
-        return Err(UsageError(format!("{text}: {remedy}")).into());
+        bail!(UsageError(format!("{text}: {remedy}")));
     }
-    let version = parties.of(owner).map_or(0, |it| it.version).saturating_add(1);
+
+    let version = parties.of(owner).map_or(0, |current| current.version).saturating_add(1);
     let words = list.into_iter().map(|(code, label)| Word { code, label }).collect();
     let body = Body::VocabularyAdopted(VocabularyAdopted { name: list_name(owner), version, words });
     proposal::submit(client, body, output).await

@@ -59,10 +59,7 @@ impl Period {
 
     /// Fails if the period ends before it begins.
     pub(super) fn check(&self) -> Result<(), UsageError> {
-        if self.until.is_some_and(|until| until <= self.since.unwrap_or(UnixMillis(0))) {
-            return Err(UsageError("--until must be later than --since".to_owned()));
-        }
-        Ok(())
+        between(self.since, self.until).map(drop)
     }
 
     /// Returns the filters with which the ledger can preselect records, to be run in turn. No record passes
@@ -132,7 +129,7 @@ pub(super) fn between(
 ) -> Result<std::ops::Range<UnixMillis>, UsageError> {
     let period = since.unwrap_or(UnixMillis(0))..until.unwrap_or(UnixMillis(u64::MAX));
     Some(period)
-        .filter(|it| !it.is_empty())
+        .filter(|period| !period.is_empty())
         .ok_or_else(|| UsageError("--until must be later than --since".to_owned()))
 }
 

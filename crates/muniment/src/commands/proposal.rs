@@ -45,7 +45,6 @@ pub(crate) enum ProposalCommand {
     Withdraw(ProposalArguments),
 }
 
-/// Arguments of `muniment proposal list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Output format.
@@ -87,6 +86,7 @@ pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Re
             let own = found.proposal.approvals.iter().find(|approval| Some(approval.bureau) == own);
             let own = own
                 .ok_or_else(|| Missing(format!("this bureau has not approved proposal {}", found.leaf())))?;
+
             let proposal = Some(muniment_core::v1::Leaf { index: own.leaf_index });
             let withdrawn = ProposalWithdrawn { proposal, reason: String::new() };
             submit(client, Body::ProposalWithdrawn(withdrawn), arguments.output).await
@@ -113,13 +113,17 @@ impl Summary {
                 if standing.is_some_and(|standing| standing != Standing::Invited) {
                     "removal"
                 } else {
-                    let (name, node) = (bureaus.label(removed.bureau), removed.node_id);
-                    what = format!("proposed: cancel the invitation of {name} (node {node})");
+                    what = format!(
+                        "proposed: cancel the invitation of {} (node {})",
+                        bureaus.label(removed.bureau),
+                        removed.node_id
+                    );
                     "cancellation"
                 }
             }
             (_, Some(MembershipDocument::Invitation(text))) => {
-                let replaces = Invitation::decode(text).is_ok_and(|it| it.replaces().is_some());
+                let replaces =
+                    Invitation::decode(text).is_ok_and(|invitation| invitation.replaces().is_some());
                 if replaces { "replacement" } else { "invitation" }
             }
             _ => view::kind_name(record.stub.kind),
@@ -158,6 +162,7 @@ impl ProposalDetails {
                 "is not a proposal, or was withdrawn or is over 30 days old: see `muniment proposal list`";
             Missing(format!("leaf {leaf} {what}"))
         })?;
+
         let record = client.get(RecordName::Leaf(LeafIndex(leaf)), Freshness::Linearizable).await?;
         Ok(Self { proposal, needed: known.needed, record })
     }
@@ -189,6 +194,7 @@ impl ProposalDetails {
             ("what", summary.what.clone()),
             ("state", state(&self.proposal, self.needed)),
         ];
+
         for approval in &self.proposal.approvals {
             let bureau = name(client, approval.bureau);
             let text = format!(
@@ -231,6 +237,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
         let leaf = LeafIndex(first.leaf_index);
         let record = client.get(RecordName::Leaf(leaf), Freshness::Linearizable).await?;
         let summary = Box::pin(Summary::of(client, &record)).await?;
+
         // Outside tables, keep the record's kind, because programs select by it.
         let is_table = matches!(arguments.output, RowsFormat::Table);
         let kind = if is_table { summary.action } else { view::kind_name(record.stub.kind) };
@@ -247,6 +254,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
         let record = view::json(&record)?;
         rows.push(cells, ProposalJson { proposal, record, summary, party_list: None, notice: None });
     }
+
     rows.print(arguments.output)?;
     Ok(Exit::Ok)
 }
@@ -281,6 +289,7 @@ async fn vote(client: &Client, body: Body) -> anyhow::Result<Vote> {
     let is_about_members = MembershipDocument::of(&body).is_some() || matches!(body, Body::MemberRemoved(_));
     let level = if is_about_members { Level::Committed } else { Level::Cosigned };
     let leaf = submit_body(client, body, level).await?.place.context("the response has no leaf index")?.leaf;
+
     let known = client.proposals(Freshness::Linearizable).await?;
     let has_leaf =
         |proposal: &&Proposal| proposal.approvals.iter().any(|approval| approval.leaf_index == leaf.0);

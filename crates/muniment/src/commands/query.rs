@@ -33,7 +33,6 @@ use crate::time_input::{first_time, last_time};
 /// How many leaves a note names.
 const NAMED_MAX: usize = 20;
 
-/// Arguments of `muniment query`.
 #[derive(Debug, Args)]
 pub(crate) struct QueryArguments {
     #[command(flatten)]
@@ -159,10 +158,11 @@ impl Conditions {
         let period = self
             .since
             .or(self.until)
-            .map(|_| Period { from_ms: range.start.0, to_ms: self.until.map_or(0, |it| it.0) });
+            .map(|_| Period { from_ms: range.start.0, to_ms: self.until.map_or(0, |until| until.0) });
         let bytes = |values: &[[u8; 32]]| values.iter().map(|value| value.to_vec()).collect();
         let any = if self.flagged { u64::MAX } else { 0 };
         let submitters = self.submitters.iter().map(|name| names.bureaus.find(name).map(|number| number.0));
+
         Ok(Question {
             authorisations: self.authorisations.clone(),
             subject_tags: bytes(&self.subject_tags),
@@ -192,6 +192,7 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
     let is_private = arguments.unproven || names_persons;
     let ledger = stale::ledger(client, if is_private { Proof::OwnBureau } else { Proof::Quorum });
     let names = Names::read(ledger).await?;
+
     let save = arguments.save.as_deref();
     let read =
         async |plan: &Plan| Box::pin(Answers::read(ledger, plan, !arguments.conditions.accepted, save)).await;
@@ -200,16 +201,16 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
 
     let since = listing.since()?.into_iter().fold(corrected_since(&plan.whole), UnixMillis::min);
     let unproven = Ledger { proof: Proof::OwnBureau, ..ledger };
-    let mut reader = Box::pin(open_reader([&ledger, &unproven], since)).await?;
+    let mut evaluator = Box::pin(open_evaluator([&ledger, &unproven], since)).await?;
     let reselected =
-        listing.apply_corrections(&mut reader, &plan.parts, !arguments.conditions.accepted).await?;
-    reader.prepare_paired(|visit| listing.each(visit)).await?;
+        listing.apply_corrections(&mut evaluator, &plan.parts, !arguments.conditions.accepted).await?;
+    evaluator.prepare_paired(|visit| listing.each(visit)).await?;
 
     file.map(answers::AnswerFile::finish).transpose()?;
-    let reader = RefCell::new(reader);
-    listing.printer(&names.bureaus, Beside::View(&reader)).print(arguments.output)?;
+    let evaluator = RefCell::new(evaluator);
+    listing.printer(&names.bureaus, Beside::View(&evaluator)).print(arguments.output)?;
     if save.is_some() {
-        note_unsaved(&listing, &reselected, reader.borrow().corrections(), &saved)?;
+        note_unsaved(&listing, &reselected, evaluator.borrow().corrections(), &saved)?;
     }
 
     let count = listing.len();
@@ -231,7 +232,7 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
 }
 
 /// A search still works under rules that are too new to recompute the owners of names.
-async fn open_reader<'a>(
+async fn open_evaluator<'a>(
     [ledger, unproven]: [&'a Ledger<'_>; 2],
     since: UnixMillis,
 ) -> anyhow::Result<Evaluator<'a>> {
@@ -293,9 +294,10 @@ pub(super) async fn start(
     let ledger = stale::ledger(client, if stale::is_allowed() { Proof::OwnBureau } else { Proof::Quorum });
     let start = async |plan: &Plan| answers::start(ledger, plan.only_question()?).await;
     let (plan, answer) = Box::pin(conditions.ask(ledger, &Names::read(ledger).await?, start)).await?;
+
     let unproven = Ledger { proof: Proof::OwnBureau, ..ledger };
-    let mut reader = Box::pin(open_reader([&ledger, &unproven], corrected_since(&plan.whole))).await?;
-    let corrected = reader.corrected_matches(&plan.parts).await?;
+    let mut evaluator = Box::pin(open_evaluator([&ledger, &unproven], corrected_since(&plan.whole))).await?;
+    let corrected = evaluator.corrected_matches(&plan.parts).await?;
     Ok((answer, corrected, plan.warnings))
 }
 

@@ -19,7 +19,6 @@ use super::sharing::{Lines, Writing, open, words};
 use crate::exit::Exit;
 use crate::time_input::validity_end;
 
-/// Commands of `muniment recall`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecallCommand {
     /// Ask a grantee to destroy the data that it got under a grant.
@@ -28,7 +27,6 @@ pub(crate) enum RecallCommand {
     Confirm(ConfirmArguments),
 }
 
-/// Arguments of `muniment recall issue`.
 #[derive(Debug, Args)]
 pub(crate) struct IssueArguments {
     #[command(flatten)]
@@ -43,7 +41,6 @@ pub(crate) struct IssueArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment recall confirm`.
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmArguments {
     /// The recall's number, from `muniment waiting`.

@@ -13,7 +13,6 @@ use crate::options::OutputFormat;
 use crate::output_file::OutputFile;
 use crate::rows::print_sorted;
 
-/// Commands of `muniment receipt`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReceiptCommand {
     /// Fetch and verify a leaf's receipt, waiting until the leaf is cosigned.
@@ -22,7 +21,6 @@ pub(crate) enum ReceiptCommand {
     Get(GetArguments),
 }
 
-/// Arguments of `muniment receipt get`.
 #[derive(Debug, Args)]
 pub(crate) struct GetArguments {
     /// Leaf index of the record.
@@ -53,9 +51,11 @@ pub(crate) async fn run(client: &Client, command: ReceiptCommand) -> anyhow::Res
     let receipt = client.receipt(LeafIndex(arguments.leaf)).await?;
     // The receipt format is text, so this conversion loses nothing.
     let text = String::from_utf8_lossy(&receipt.text);
+
     if let Some(path) = &arguments.out {
         OutputFile::receipt(receipt.proven.stub.confidential).write(path, &receipt.text)?;
     }
+
     match arguments.output {
         OutputFormat::Table if arguments.out.is_some() => {}
         OutputFormat::Table => console::result(text.strip_suffix('\n').unwrap_or(&text))?,
@@ -73,6 +73,7 @@ pub(crate) async fn run(client: &Client, command: ReceiptCommand) -> anyhow::Res
             })?;
         }
     }
+
     console::note(format_args!(
         "verified against the checkpoint of {} leaves",
         receipt.proven.checkpoint.size

@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::{PathBufValueParser, TypedValueParser as _};
 use clap::{Args, Subcommand, ValueEnum};
+use data_encoding::HEXLOWER_PERMISSIVE;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, Flag, Hash, Kind, LeafIndex, RequestId};
 use muniment_io::UsageError;
@@ -35,7 +36,6 @@ pub(super) use write::{Outcome, OutcomeJson, submit_prepared};
 /// The longest server name that a record accepts.
 const TERMINAL_BYTES_MAX: usize = 64;
 
-/// Commands of `muniment record`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecordCommand {
     /// Print an example record as JSON, and the records that it depends on.
@@ -73,7 +73,6 @@ pub(crate) enum RecordCommand {
     Import(ImportArguments),
 }
 
-/// Arguments of `muniment record encode`.
 #[derive(Debug, Args)]
 pub(crate) struct EncodeArguments {
     /// JSON record with the schema's field names, or - for stdin. The ledger ID and submitter may be omitted.
@@ -81,7 +80,6 @@ pub(crate) struct EncodeArguments {
     file: PathBuf,
 }
 
-/// Arguments of `muniment record submit`.
 #[derive(Debug, Args)]
 pub(crate) struct SubmitArguments {
     /// JSON record or the output of `muniment record encode`, or - for stdin.
@@ -98,7 +96,6 @@ pub(crate) struct SubmitArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment record get`.
 #[derive(Debug, Args)]
 pub(crate) struct GetArguments {
     /// Leaf index, record digest (64 hexadecimal digits), or `SUBMITTER/REQUEST_ID[/POSITION]`.
@@ -124,7 +121,6 @@ pub(crate) struct FilterArguments {
     submitter: Option<String>,
 }
 
-/// Arguments of `muniment record list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     #[command(flatten)]
@@ -142,7 +138,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment record watch`.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArguments {
     #[command(flatten)]
@@ -158,7 +153,6 @@ pub(crate) struct WatchArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment record explain`.
 #[derive(Debug, Args)]
 pub(crate) struct ExplainArguments {
     /// Leaf index of the record.
@@ -169,7 +163,6 @@ pub(crate) struct ExplainArguments {
     output: OutputFormat,
 }
 
-/// Arguments of `muniment record import`.
 #[derive(Debug, Args)]
 pub(crate) struct ImportArguments {
     /// Files to import, plain or gzip, or - for stdin.
@@ -296,15 +289,7 @@ pub(crate) async fn run(
 }
 
 pub(super) fn hex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let (pairs, rest) = text.as_bytes().as_chunks::<2>();
-    if pairs.len() != N || !rest.is_empty() || !text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-        return None;
-    }
-    let mut bytes = [0; N];
-    for (byte, pair) in bytes.iter_mut().zip(pairs) {
-        *byte = u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok()?;
-    }
-    Some(bytes)
+    HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok()?.try_into().ok()
 }
 
 fn record_name(text: &str) -> Result<RecordName, String> {
@@ -314,10 +299,12 @@ fn record_name(text: &str) -> Result<RecordName, String> {
     if let Ok(leaf) = text.parse() {
         return Ok(RecordName::Leaf(LeafIndex(leaf)));
     }
+
     let mut parts = text.split('/');
     let submitter = parts.next().and_then(|part| part.parse().ok()).map(BureauNumber);
     let request_id = parts.next().and_then(hex).map(RequestId);
     let position = parts.next().map_or(Some(0), |part| part.parse().ok());
+
     match (submitter, request_id, position, parts.next()) {
         (Some(submitter), Some(request_id), Some(position), None) => {
             Ok(RecordName::Submission { submitter, request_id, position })

@@ -16,7 +16,6 @@ use super::{period, query, sheet};
 use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
 
-/// Commands of `muniment report`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReportCommand {
     /// Pair the provider's and the consumer's report of each exchange, and list those that do not agree.

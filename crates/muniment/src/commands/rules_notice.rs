@@ -2,6 +2,7 @@
 
 use std::io::{self, IsTerminal as _};
 
+use anyhow::bail;
 use clap::Args;
 use muniment_core::RulesVersion;
 use muniment_core::v1::record::Body;
@@ -44,7 +45,7 @@ impl Consent {
         if !can_ask {
             let refusal =
                 "nothing was submitted: there is no terminal on which to ask. To approve, add --yes";
-            return Err(UsageError(refusal.to_owned()).into());
+            bail!(UsageError(refusal.to_owned()));
         }
 
         console::note("Go on? [y/N]")?;

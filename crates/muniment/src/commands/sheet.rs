@@ -32,7 +32,9 @@ const SKIPPED_FIELDS: &[&str] = &["schema_version", "ledger_id", "submitter", "o
 /// A record's cells under [`COLUMNS`].
 pub(super) fn cells(record: &LedgerRecord, bureaus: &Bureaus) -> Vec<String> {
     let stub = &record.stub;
-    let ((from, until), zone) = (span(record), zone(record));
+    let (from, until) = span(record);
+    let zone = zone(record);
+
     vec![
         record.leaf.to_string(),
         kind_name(stub.kind).to_owned(),
@@ -112,6 +114,7 @@ pub(super) fn print_each(
         console::result(head(columns))?;
         return each(&mut |cells| Ok(console::result(csv_line(&cells))?));
     }
+
     let mut table = crate::rows::Table::new(columns);
     each(&mut |cells| {
         table.widen(&cells);
@@ -128,9 +131,12 @@ pub(super) fn head(columns: &[impl AsRef<str>]) -> String {
 
 /// A record's fields as columns. Body fields have no prefix, because the kind has its own column.
 fn fields(record: &LedgerRecord) -> anyhow::Result<Vec<(String, String)>> {
-    let (mut fields, zone) = (Vec::new(), zone(record));
-    let Some(found) = &record.record else { return Ok(fields) };
+    let Some(found) = &record.record else { return Ok(Vec::new()) };
     let found = proto_json::to_json("muniment.v1.Record", found)?;
+    let zone = zone(record);
+
+    let mut fields = Vec::new();
+
     for (name, value) in found.as_object().into_iter().flatten() {
         if name == kind_name(record.stub.kind) {
             for (name, value) in value.as_object().into_iter().flatten() {

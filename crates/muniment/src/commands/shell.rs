@@ -11,7 +11,6 @@ use muniment_io::console;
 use crate::exit::Exit;
 use crate::help;
 
-/// Arguments of `muniment completions`.
 #[derive(Debug, Args)]
 pub(crate) struct CompletionsArguments {
     /// Shell to generate the script for.
@@ -19,7 +18,6 @@ pub(crate) struct CompletionsArguments {
     shell: Shell,
 }
 
-/// Arguments of `muniment man`.
 #[derive(Debug, Args)]
 pub(crate) struct ManArguments {
     /// Directory for `muniment.1` and one page per command.

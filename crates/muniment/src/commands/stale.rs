@@ -2,6 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use anyhow::bail;
 use muniment_client::{Client, ListOptions};
 use muniment_core::Reason;
 use muniment_io::{UsageError, console};
@@ -75,7 +76,7 @@ pub(super) const fn is_advisable(command: &Command) -> bool {
 /// Allows stale reads, and labels the output. Fails for a command that also writes.
 pub(super) fn allow(command: &Command) -> anyhow::Result<()> {
     if !applies_to(command) {
-        return Err(UsageError("--stale is only for commands that read records".to_owned()).into());
+        bail!(UsageError("--stale is only for commands that read records".to_owned()));
     }
     IS_ALLOWED.store(true, Ordering::Relaxed);
     Ok(console::note("possibly stale: this is one node's copy, and the ledger may have later records")?)

@@ -44,6 +44,7 @@ impl Submission {
     ) -> anyhow::Result<Self> {
         let intent = Intent::of(new, origin)?;
         let earlier = Box::pin(earlier_attempt(client, &intent)).await?;
+
         let is_resent = earlier.is_some();
         let (saved, prepared) = match earlier {
             Some(earlier) => earlier,

@@ -9,16 +9,16 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use clap::{Args, Subcommand};
-use muniment_client::Client;
-use muniment_client::tag::{self, TagKeys};
-use muniment_core::{BureauNumber, UnixMillis};
+use muniment_client::tag::TagKeys;
+use muniment_client::{Client, tag};
+use muniment_core::UnixMillis;
 use muniment_io::{UsageError, console, now};
 
 use self::input::Input;
+use super::follow_up::own_bureau;
 use crate::exit::Exit;
 use crate::time_input::first_time;
 
-/// Arguments of `muniment tag`.
 #[derive(Debug, Args)]
 #[command(subcommand_negates_reqs = true)]
 pub(crate) struct TagArguments {
@@ -34,7 +34,6 @@ pub(crate) struct TagArguments {
     input: Input,
 }
 
-/// Commands of `muniment tag`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum TagCommand {
     /// Create the context's bureau's keys for further years, and list the years. It calls no member.
@@ -60,7 +59,9 @@ pub(crate) enum TagCommand {
 pub(super) fn print(arguments: &TagArguments) -> anyhow::Result<Exit> {
     let persons = arguments.input.persons()?;
     let dir = arguments.keys.as_deref().unwrap_or(Path::new(""));
-    let (keys, time) = (load(dir)?, arguments.at.unwrap_or_else(now));
+    let keys = load(dir)?;
+    let time = arguments.at.unwrap_or_else(now);
+
     for person in persons {
         console::result(STANDARD.encode(keys.tag(&person?, time).map_err(|error| unusable(dir, &error))?))?;
     }
@@ -94,12 +95,6 @@ fn load(dir: &Path) -> Result<TagKeys, UsageError> {
              creates it with `muniment tag keys DIR --from YEAR`"
         )),
         _ => UsageError(error.to_string()),
-    })
-}
-
-fn own_bureau(client: &Client) -> Result<BureauNumber, UsageError> {
-    client.bureau().ok_or_else(|| {
-        UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
     })
 }
 

@@ -40,14 +40,20 @@ pub(crate) async fn run(
     client.roster().await?;
     let trust = client.current_trust();
     let added = trust.epochs.len() - client.trust().epochs.len();
+
     let file = out.clone().map_or_else(|| file_of_context(connection), Ok)?;
     if added > 0 || out.is_some() {
         OutputFile::Trust.write(&file, trust.to_json().as_bytes())?;
     }
+
     if let Some(list) = trust.epochs.last() {
         let codes: Vec<&str> = list.members.iter().map(|member| member.code.as_str()).collect();
-        let (file, epoch) = (file.display(), list.epoch);
-        console::result(format_args!("{file} ends at epoch {epoch} ({added} added): {}", codes.join(", ")))?;
+        console::result(format_args!(
+            "{} ends at epoch {} ({added} added): {}",
+            file.display(),
+            list.epoch,
+            codes.join(", ")
+        ))?;
     }
     Ok(Exit::Ok)
 }

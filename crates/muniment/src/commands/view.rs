@@ -90,7 +90,9 @@ pub(super) fn json(record: &LedgerRecord) -> anyhow::Result<RecordJson> {
 
 /// The codes of a verdict's flags, with the meanings of those that this build knows.
 pub(crate) fn flags_in_words(verdict: Verdict) -> String {
-    let (codes, words) = (flags(verdict).join(" "), verdict.flags().map(meaning).collect::<Vec<_>>());
+    let codes = flags(verdict).join(" ");
+    let words = Vec::from_iter(verdict.flags().map(meaning));
+
     match &words[..] {
         [] if codes.is_empty() => "none".to_owned(),
         [] => codes,
@@ -108,11 +110,13 @@ pub(crate) fn judged(stub: &Stub, record: Option<&Record>) -> String {
     let Some(Judged { flags, if_stated }) = Judged::of_leaf(stub, record) else {
         return format!("by rules version {rules}, which this build does not support: use a newer build");
     };
+
     let withheld = if if_stated == Verdict::NONE {
         String::new()
     } else {
         format!(", and possibly {if_stated}, depending on the withheld record's content")
     };
+
     let rest = match kind.row().nature {
         Nature::Ledger => return "nothing: the ledger wrote it".to_owned(),
         Nature::Fact => "other flags were not checked",
@@ -166,16 +170,18 @@ fn about_members(document: MembershipDocument<'_>) -> String {
         return "a membership change is complete".to_owned();
     };
     let Ok(invitation) = Invitation::decode(text) else { return "an invalid invitation".to_owned() };
-    let (node, fingerprint) = (invitation.node(), invitation.request().fingerprint());
+    let node = invitation.node();
+    let fingerprint = invitation.request().fingerprint();
     let replacing = invitation.replaces().map_or_else(String::new, |old| format!(" in place of node {old}"));
     format!("invite {} as node {}{replacing}, fingerprint {fingerprint}", node.code, node.node_id)
 }
 
 fn about_binding(bound: &CertificateBound, bureau: &str) -> String {
     let Some(request) = Request::of_binding(bound) else { return format!("a certificate of {bureau}") };
-    let (certificate, until) = (short(&bound.fingerprint), utc(request.valid_until()));
     format!(
-        "outside certificate {certificate} of {bureau} until {until}, fingerprint {}",
+        "outside certificate {} of {bureau} until {}, fingerprint {}",
+        short(&bound.fingerprint),
+        utc(request.valid_until()),
         request.fingerprint()
     )
 }
@@ -195,12 +201,12 @@ fn short(fingerprint: &[u8]) -> String {
 /// The bureau that a body names only by its number.
 pub(super) fn numbered_bureau(body: &Body) -> Option<u32> {
     match body {
-        Body::BureauSuspended(it) => Some(it.number),
-        Body::VocabularyAdopted(it) => parties::bureau_of(&it.name).map(|bureau| bureau.0),
-        Body::MemberAdmitted(it) => Some(it.bureau),
-        Body::MemberRemoved(it) => Some(it.bureau),
-        Body::CertificateBound(it) => Some(it.bureau),
-        Body::CertificateRevoked(it) => Some(it.bureau),
+        Body::BureauSuspended(body) => Some(body.number),
+        Body::VocabularyAdopted(body) => parties::bureau_of(&body.name).map(|bureau| bureau.0),
+        Body::MemberAdmitted(body) => Some(body.bureau),
+        Body::MemberRemoved(body) => Some(body.bureau),
+        Body::CertificateBound(body) => Some(body.bureau),
+        Body::CertificateRevoked(body) => Some(body.bureau),
         _ => None,
     }
 }
@@ -215,9 +221,9 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
             };
             format!("{outcome}{} by {}", access.data_set, access.consumer)
         }
-        Some(Body::Corrected(it)) => {
-            let target = it.target.unwrap_or_default().index;
-            format!("{} of leaf {target} is {:?}", it.field.escape_debug(), it.value)
+        Some(Body::Corrected(correction)) => {
+            let target = correction.target.unwrap_or_default().index;
+            format!("{} of leaf {target} is {:?}", correction.field.escape_debug(), correction.value)
         }
         Some(Body::DataDelivered(delivery)) => format!("{} to {}", delivery.data_set, delivery.consumer),
         Some(Body::AuthorisationGranted(grant)) => {
@@ -229,11 +235,11 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
         }
         Some(Body::LicenceIssued(issued)) => about_issue(issued),
         Some(Body::LicenceRevoked(revoked)) => revoked.licence.clone(),
-        Some(Body::LicenceChanged(it)) => {
-            format!("{}, valid {}", it.licence, period_in_words(it.valid.unwrap_or_default(), utc))
+        Some(Body::LicenceChanged(change)) => {
+            format!("{}, valid {}", change.licence, period_in_words(change.valid.unwrap_or_default(), utc))
         }
-        Some(Body::LicenceSuspended(it)) => {
-            format!("{} {}", it.licence, period_in_words(it.period.unwrap_or_default(), utc))
+        Some(Body::LicenceSuspended(suspension)) => {
+            format!("{} {}", suspension.licence, period_in_words(suspension.period.unwrap_or_default(), utc))
         }
         Some(Body::LicenceUsed(used)) => format!("{} by {}", used.licence, used.relying),
         Some(Body::BureauRegistered(bureau)) => {
@@ -246,8 +252,12 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
         Some(body @ Body::PolicyAdopted(policy)) => {
             MembershipDocument::of(body).map_or_else(|| format!("version {}", policy.version), about_members)
         }
-        Some(Body::MemberAdmitted(it)) => format!("admit {} (node {})", bureaus.label(it.bureau), it.node_id),
-        Some(Body::MemberRemoved(it)) => format!("remove {} (node {})", bureaus.label(it.bureau), it.node_id),
+        Some(Body::MemberAdmitted(member)) => {
+            format!("admit {} (node {})", bureaus.label(member.bureau), member.node_id)
+        }
+        Some(Body::MemberRemoved(member)) => {
+            format!("remove {} (node {})", bureaus.label(member.bureau), member.node_id)
+        }
         Some(Body::CalendarAdopted(calendar)) => format!("{}, version {}", calendar.year, calendar.version),
         Some(Body::VocabularyAdopted(words)) => match parties::bureau_of(&words.name) {
             Some(owner) => format!("party list of {}, version {}", bureaus.label(owner.0), words.version),

@@ -30,14 +30,16 @@ pub(super) async fn of_record(
 ) -> anyhow::Result<Option<(View, Bureaus)>> {
     let read = async |proof, wait| {
         let ledger = stale::ledger(client, proof);
-        let Ok(reader) = tokio::time::timeout(wait, Evaluator::open(&ledger, record.stub.accepted_at)).await
+        let Ok(evaluator) =
+            tokio::time::timeout(wait, Evaluator::open(&ledger, record.stub.accepted_at)).await
         else {
             return Err(muniment_reader::Error::Unanswered("no quorum answered in time".to_owned()));
         };
-        let mut reader = reader?;
-        let view = reader.views(std::slice::from_ref(record)).await?.pop();
-        Ok(view.map(|view| (view, reader.bureaus)))
+        let mut evaluator = evaluator?;
+        let view = evaluator.views(std::slice::from_ref(record)).await?.pop();
+        Ok(view.map(|view| (view, evaluator.bureaus)))
     };
+
     // A proven answer needs a quorum, and reading the record does not.
     if record.included_in.is_some() && !stale::is_allowed() {
         match Box::pin(read(Proof::Quorum, QUERY_WAIT)).await {
@@ -83,20 +85,20 @@ pub(super) async fn print(
 ) -> anyhow::Result<()> {
     let ledger = stale::ledger(client, Proof::List);
     let read = async |since| {
-        let mut reader = Evaluator::open(&ledger, since).await?;
-        reader.prepare_paired(|visit| records.each(visit)).await?;
-        Ok(RefCell::new(reader))
+        let mut evaluator = Evaluator::open(&ledger, since).await?;
+        evaluator.prepare_paired(|visit| records.each(visit)).await?;
+        Ok(RefCell::new(evaluator))
     };
-    let reader = match records.since()? {
+    let evaluator = match records.since()? {
         Some(since) => or_warn(Box::pin(read(since)).await)?,
         None => None,
     };
-    records.printer(bureaus, reader.as_ref().map_or(Beside::Nothing, Beside::View)).print(output)
+    records.printer(bureaus, evaluator.as_ref().map_or(Beside::Nothing, Beside::View)).print(output)
 }
 
 /// Reads the corrections by which records are selected. Only `--stale` goes on without them, because the last copy
 /// of a ledger may be damaged.
-pub(super) async fn selecting_reader<'a>(
+pub(super) async fn selecting_evaluator<'a>(
     ledger: &'a Ledger<'_>,
     since: UnixMillis,
 ) -> anyhow::Result<Option<Evaluator<'a>>> {

@@ -1,5 +1,6 @@
 //! `muniment waiting`: the replies that a bureau owes, and the changes to its grants.
 
+use anyhow::bail;
 use chrono::Local;
 use clap::{Args, value_parser};
 use muniment_client::Client;
@@ -18,7 +19,6 @@ use crate::exit::Exit;
 
 const COLUMNS: &[&str] = &["due", "state", "kind", "number", "from", "what", "next"];
 
-/// Arguments of `muniment waiting`.
 #[derive(Debug, Args)]
 pub(crate) struct WaitingArguments {
     /// Output format.
@@ -205,7 +205,7 @@ pub(super) async fn open_in_known_zone(client: &Client) -> anyhow::Result<Sharin
         let zone = std::env::var("TZ").unwrap_or_default();
         let problem =
             format!("cannot count days: TZ={zone} is not a known time zone; correct it (TZ=Asia/Shanghai)");
-        return Err(UsageError(problem).into());
+        bail!(UsageError(problem));
     }
 
     open(client, false).await

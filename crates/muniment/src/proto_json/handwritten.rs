@@ -23,6 +23,7 @@ fn read_times(value: &mut Value, path: &str) -> Result<(), String> {
     let Value::Object(fields) = value else {
         return value.as_array_mut().into_iter().flatten().try_for_each(|item| read_times(item, path));
     };
+
     for (name, value) in fields {
         if (name.ends_with("_ms") || name.ends_with("Ms")) && !value.is_null() {
             // ProtoJSON allows a number in a string, and with an exponent.
@@ -32,6 +33,7 @@ fn read_times(value: &mut Value, path: &str) -> Result<(), String> {
                 exact_time(value.as_str().unwrap_or(&text)).map_err(|why| format!("{path}{name}: {why}"))?;
             *value = time.0.into();
         }
+
         read_times(value, &format!("{path}{name}."))?;
         let starts =
             |time: &Value| [&time["from_ms"], &time["fromMs"]].iter().any(|from| from.as_u64() > Some(0));

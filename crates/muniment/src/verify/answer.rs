@@ -57,16 +57,24 @@ fn bureaus_at(trust: &TrustFile, later_lists: &[MemberList], size: TreeSize) -> 
 
 /// Prints what a saved answer proves, or the step that fails.
 pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFormat) -> anyhow::Result<Exit> {
-    let (trust, is_json) = (&trusted.file, output == OutputFormat::Json);
-    let (mut listing, mut corrections) = (Listing::new(), Corrections::default());
-    let (mut verifier, trust_file_sha256) = (FileVerifier::new(trust), trusted.sha256.to_string());
-    let (mut count, mut withheld) = (0, 0);
+    let trust = &trusted.file;
+    let trust_file_sha256 = trusted.sha256.to_string();
+    let is_json = output == OutputFormat::Json;
+
+    let mut verifier = FileVerifier::new(trust);
+    let mut listing = Listing::new();
+    let mut corrections = Corrections::default();
+    let mut count = 0;
+    let mut withheld = 0;
+
     let read = read_answer_lines(file, &mut verifier, |leaf, size| {
         let record = LedgerRecord::of_answer(leaf, size);
-        (count, withheld) = (count + 1, withheld + usize::from(record.is_withheld()));
+        count += 1;
+        withheld += usize::from(record.is_withheld());
         corrections.add(&record);
         anyhow::Ok(listing.push(&record, true)?)
     })?;
+
     let bureaus = bureaus_at(trust, verifier.handed_over(), verifier.size());
     let answer = match read.and_then(|()| verifier.finish()) {
         Ok(answer) => answer,
@@ -99,6 +107,7 @@ pub(super) fn run(file: impl std::io::Read, trusted: &Trusted, output: OutputFor
         caveat = caveat.or(licence_caveat(record.stub.kind, record.stub.verdict));
         Ok(())
     })?;
+
     let shown = listing.printer(&bureaus, Beside::Corrections(&corrections));
     let basis = Basis::new(trusted, &answer.checkpoint().members, &[]);
     if is_json {
@@ -130,6 +139,7 @@ fn cosigned_by(answer: &AnswerVerifier) -> String {
 fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String)> {
     let valid = answer.checkpoint();
     let body = &valid.checkpoint.body;
+
     let mut lines = vec![
         ("question", query::in_words(answer.question(), utc)),
         ("answer", format!("{records}, {}", muniment_reader::words::extent(answer))),
@@ -139,6 +149,7 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
         ("corrections", CORRECTIONS.to_owned()),
         ("tolerance", tolerance(&valid.members)),
     ];
+
     if answer.question().misses_confidential() {
         lines.push(("not covered", query::CONFIDENTIAL.to_owned()));
     }

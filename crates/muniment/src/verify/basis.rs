@@ -48,6 +48,7 @@ impl<'a> Basis<'a> {
             .clone()
             .flat_map(|list| list.members.iter().map(|member| (member.number, list.epoch)))
             .collect();
+
         let used: BTreeSet<u64> = in_force.map(|list| list.epoch).chain(last_to_name.into_values()).collect();
         let earlier =
             lists.filter(|list| used.contains(&list.epoch) && list.epoch != signing.epoch).collect();
@@ -67,10 +68,12 @@ impl<'a> Basis<'a> {
             let signing = trusted.file.epochs.iter().find(|list| list.members.iter().any(has_key))?;
             return Some(Self { trusted, signing, earlier: Vec::new(), submitter_key: None });
         }
+
         let proven = verification.proven.as_deref()?;
         let Some(admission) = Receipt::decode(bytes).ok()?.admission else {
             return Some(Self::new(trusted, &proven.members, &[]));
         };
+
         let key = AdmissionStatement::decode(&admission.statement).ok()?.public_key;
         let admitted: Vec<_> = proven.key_bound_at.into_iter().chain([proven.index]).collect();
         Some(Self {
@@ -90,6 +93,7 @@ impl<'a> Basis<'a> {
             self.handovers_from().map(|epoch| format!("; handovers lead there from epoch {epoch}"));
         let epoch = format!("epoch {}, in which {}", signing.epoch, quorum(signing));
         let advice = "the values below with those that a member bureau gets from `muniment trust show`";
+
         let mut lines = vec![
             ("compare", advice.to_owned()),
             trusted.id_line(),

@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, BufWriter, Read as _};
 use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use muniment_core::trust::TrustError;
 use muniment_core::verify::Outcome;
 use muniment_core::{LeafIndex, LedgerId, TreeSize};
@@ -14,6 +14,7 @@ use muniment_evidence::{
 };
 use muniment_io::draft::Draft;
 use muniment_io::{UsageError, console, now, utc};
+use muniment_reader::words;
 use serde::Serialize;
 
 use super::answer;
@@ -36,9 +37,9 @@ pub(crate) fn ledger_id(text: &str) -> Result<LedgerId, &'static str> {
 pub(super) fn is_package(path: &Path) -> bool {
     let mut start = [0; 2];
     let mut has_signature =
-        || File::open(path).and_then(|mut it| it.read_exact(&mut start)).is_ok() && start == *b"PK";
+        || File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok() && start == *b"PK";
     path.is_dir()
-        || path.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip"))
+        || path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("zip"))
         || path.is_file() && has_signature()
 }
 
@@ -53,10 +54,12 @@ pub(super) fn run(arguments: &VerifyArguments) -> anyhow::Result<Exit> {
         }
         Err(fault) => (None, Err(fault)),
     };
+
     if let Some((page, path)) = page.zip(arguments.report.as_ref()) {
         write_report(page, &verified, &bar).with_context(|| format!("write {}", path.display()))?;
     }
     drop(bar);
+
     let fault = verified.as_ref().map_or_else(|fault| Some(fault.clone()), Package::undecided);
     let outcome = fault.as_ref().map_or(Outcome::Verified, |fault| fault.outcome);
     if arguments.output == OutputFormat::Json {
@@ -85,7 +88,8 @@ fn read_trust(arguments: &VerifyArguments) -> Result<Option<Trusted>, Fault> {
 }
 
 fn verify(arguments: &VerifyArguments, trusted: Option<&Trusted>, bar: &Bar) -> Result<Package, Fault> {
-    let basis = trusted.map(|it| Basis::Trust(&it.file)).or(arguments.ledger_id.map(Basis::LedgerId));
+    let basis =
+        trusted.map(|trusted| Basis::Trust(&trusted.file)).or(arguments.ledger_id.map(Basis::LedgerId));
     let basis = basis.expect("clap requires one of the two");
     let authorities = arguments.tsa_ca.as_deref().map(Authorities::read).transpose()?;
     Package::verify(&arguments.file, basis, authorities.as_ref(), &|progress| bar.show(progress))
@@ -95,9 +99,7 @@ fn verify(arguments: &VerifyArguments, trusted: Option<&Trusted>, bar: &Bar) -> 
 fn begin_report(path: &Path, package: &Path) -> anyhow::Result<Draft> {
     let parent = std::path::absolute(path).ok().and_then(|path| path.parent()?.canonicalize().ok());
     if parent.zip(package.canonicalize().ok()).is_some_and(|(parent, package)| parent.starts_with(package)) {
-        return Err(
-            UsageError(format!("{} is inside the package: write it elsewhere", path.display())).into()
-        );
+        bail!(UsageError(format!("{} is inside the package: write it elsewhere", path.display())));
     }
     OutputFile::Report.create(path)
 }
@@ -132,39 +134,39 @@ fn describe(package: &Package) -> Vec<Line> {
         let codes = list.members.iter().map(|member| &*member.code).collect::<Vec<_>>().join(", ");
         ("members", format!("epoch {}: {codes}; {}", list.epoch, quorum(list)))
     }));
-    let named: BTreeSet<_> = package.bureaus.agreements.iter().map(|it| it.bureau).collect();
+
+    let named: BTreeSet<_> = package.bureaus.agreements.iter().map(|agreement| agreement.bureau).collect();
     let name =
         |bureau| Some(("name", format!("bureau {bureau}: {}", printable(package.bureaus.name(bureau)?))));
     lines.extend(named.into_iter().filter_map(name));
+
     lines.push(("manifest", package.digest().to_owned()));
+
     if let Some(answer) = &package.answer {
         let question = answer.question();
         lines.push(("question", query::in_words(question, utc)));
-        lines.push((
-            "answer",
-            format!(
-                "{}, {}",
-                muniment_reader::words::records(package.matches(), 0),
-                muniment_reader::words::extent(answer)
-            ),
-        ));
+        lines
+            .push(("answer", format!("{}, {}", words::records(package.matches(), 0), words::extent(answer))));
         lines.extend(question.misses_confidential().then(|| ("not covered", query::CONFIDENTIAL.to_owned())));
     } else {
         lines.push(("question", "none: nothing proves that these records are complete".to_owned()));
     }
-    lines.push((
-        "receipts",
-        muniment_reader::words::records(package.case_records().count(), package.withheld()),
-    ));
+
+    lines.push(("receipts", words::records(package.case_records().count(), package.withheld())));
     lines.extend(
-        package.stamps.iter().map(|(size, it)| ("time stamp", format!("tree size {size}: {}", stamp(it)))),
+        package
+            .stamps
+            .iter()
+            .map(|(size, stamping)| ("time stamp", format!("tree size {size}: {}", stamp(stamping)))),
     );
+
     let StampCounts { verified, not_verified, not_stamped } = package.stamp_counts();
     let counts = format!(
         "{verified} under a verified time stamp, {not_verified} under an unverified token, {not_stamped} not stamped"
     );
     lines.push(("records", counts));
     lines.extend(transfer(package));
+
     let old_keys = "some proofs rest on keys of a past epoch. Anyone who has since obtained them could forge a \
                     proof, unless its verified time stamp is older than that";
     lines.extend(package.rests_on_old_keys.then(|| ("old keys", old_keys.to_owned())));
@@ -183,6 +185,7 @@ fn transfer(package: &Package) -> Vec<Line> {
     let signatures = signatures.iter().map(|name| ("signature", format!("{name}: NOT VERIFIED")));
     let more = (*other_count > others.len()).then(|| format!("{} more", other_count - others.len()));
     let other = |name| ("other file", format!("{name}: NOT VERIFIED, and no part of the package"));
+
     let line_ends = "copying changed the line ends; the files were checked as they were exported";
     let line_ends = package.has_other_line_ends().then(|| ("transfer", line_ends.to_owned()));
     signatures.chain(others.iter().chain(&more).map(other)).chain(line_ends).collect()

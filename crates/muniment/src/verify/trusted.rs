@@ -110,8 +110,10 @@ pub(super) fn quorum(list: &MemberList) -> String {
 pub(crate) fn show(path: &Path, output: OutputFormat) -> anyhow::Result<Exit> {
     let trusted = Trusted::read(path)?;
     let TrustFile { origin, suite, ledger_id, epochs, .. } = &trusted.file;
+
     let mut lines =
         vec![("ledger", format!("{origin}, suite {suite}")), trusted.id_line(), trusted.file_line()];
+
     for list in epochs {
         lines.extend([("", String::new()), trusted.list_line(list), ("quorum", quorum(list))]);
         lines.extend(key_lines(list));

@@ -76,7 +76,8 @@ fn replay(
     files: &View,
     notes: &Checkpoints,
 ) -> Result<(), StorageError> {
-    let (size, sizes) = (files.size(), notes.sizes());
+    let size = files.size();
+    let sizes = notes.sizes();
     if sizes.last() > Some(&size) {
         auditor.not_recomputed(format!(
             "leaves from {size} on: only the Raft log has them; start and stop the node"

@@ -26,7 +26,6 @@ use crate::rows::print_one;
 const UNCHECKED_FLAGS: Verdict =
     Verdict::NONE.with(Flag::I01).with(Flag::S03).with(Flag::S04).with(Flag::X01);
 
-/// Arguments of `muniment access check`.
 #[derive(Debug, Args)]
 pub(crate) struct CheckArguments {
     #[command(flatten)]

@@ -18,7 +18,6 @@ use crate::exit::Exit;
 /// The actor of a report without `--system`. Every fact must name one.
 const DEFAULT_SYSTEM: &str = "system:command-line";
 
-/// Arguments of `muniment access record`.
 #[derive(Debug, Args)]
 pub(crate) struct RecordArguments {
     /// The ID of the request. Both sides must give the same, or their reports are not paired.

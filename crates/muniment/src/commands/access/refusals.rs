@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use anyhow::bail;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::v1::record::Body;
@@ -19,7 +20,6 @@ use crate::exit::Exit;
 const COLUMNS: [&str; 7] = ["consumer", "data_set", "reason", "purpose", "outcome", "time", "exchange"];
 const TOTALS: [&str; 4] = ["consumer", "data_set", "reason", "requests"];
 
-/// Arguments of `muniment access refusals`.
 #[derive(Debug, Args)]
 pub(crate) struct RefusalsArguments {
     /// The gateway's logs, plain or gzip.
@@ -40,14 +40,17 @@ pub(super) async fn run(client: &Client, arguments: &RefusalsArguments) -> anyho
     let mapping = built_in::file_or_named(&arguments.mapping)?;
     if !mapping.reads_checks() {
         let what = "has no `check`: update it and the gateway's log as in examples/gateway";
-        return Err(UsageError(format!("{} {what}", arguments.mapping.display())).into());
+        bail!(UsageError(format!("{} {what}", arguments.mapping.display())));
     }
+
     // Citations are not listed, so any leaf will do.
     let citations = mapping.citations().into_iter().map(|name| (name.to_owned(), LeafIndex(0))).collect();
     let bureau = client.bureau().unwrap_or(BureauNumber(1));
     let mut import = Import::new(client.trust().ledger_id, bureau, citations, now);
     Box::pin(record::read_ledger_inputs(client, &mapping, &mut import)).await?;
-    let (mut listed, mut totals) = (Vec::new(), BTreeMap::<Vec<String>, u64>::new());
+
+    let mut listed = Vec::new();
+    let mut totals = BTreeMap::<Vec<String>, u64>::new();
     let exit = read(&arguments.files, &mapping, &import, |cells| {
         if arguments.totals {
             *totals.entry(cells[..TOTALS.len() - 1].to_vec()).or_default() += 1;
@@ -55,6 +58,7 @@ pub(super) async fn run(client: &Client, arguments: &RefusalsArguments) -> anyho
             listed.push(cells.into_iter().map(Value::from).collect());
         }
     })?;
+
     if arguments.totals {
         let line = |(cells, count): (Vec<String>, u64)| {
             cells.into_iter().map(Value::from).chain([count.into()]).collect()
@@ -63,6 +67,7 @@ pub(super) async fn run(client: &Client, arguments: &RefusalsArguments) -> anyho
     } else {
         print(&COLUMNS, listed, arguments.output)?;
     }
+
     Ok(exit)
 }
 
@@ -73,7 +78,9 @@ fn read(
     import: &Import,
     mut visit: impl FnMut(Vec<String>),
 ) -> anyhow::Result<Exit> {
-    let (mut is_whole, mut without_check) = (true, 0_u64);
+    let mut is_whole = true;
+    let mut without_check = 0_u64;
+
     for file in files {
         let mut rows = Rows::open(file, mapping, import.clone())?.growing(true).without_formers();
         for row in rows.by_ref() {
@@ -91,6 +98,7 @@ fn read(
             console::note(what)?;
         }
     }
+
     if without_check > 0 {
         console::note(format_args!(
             "{without_check} rows lack the check's result, and are not listed: log it as in examples/gateway"
@@ -115,6 +123,7 @@ fn print(columns: &[&'static str], rows: Vec<Vec<Value>>, format: RowsFormat) ->
             rows.into_iter().map(|row| columns.iter().copied().zip(row).collect::<Value>()).collect();
         return Ok(console::result(serde_json::to_string_pretty(&objects)?)?);
     }
+
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let rows = rows.iter().map(|row| row.iter().map(text).collect()).collect();
     sheet::print(&muniment_findings::Table { columns: columns.to_vec(), rows }, format)

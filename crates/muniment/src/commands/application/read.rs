@@ -17,7 +17,6 @@ use crate::options::OutputFormat;
 use crate::proto_json;
 use crate::rows::print_one;
 
-/// Arguments of `muniment application list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// Only those that your bureau sent.
@@ -37,7 +36,6 @@ pub(crate) struct ListArguments {
     output: RowsFormat,
 }
 
-/// Arguments of `muniment application show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     #[command(flatten)]

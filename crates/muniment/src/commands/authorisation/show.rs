@@ -18,7 +18,6 @@ use crate::options::OutputFormat;
 use crate::proto_json;
 use crate::rows::print_one;
 
-/// Arguments of `muniment authorisation show`.
 #[derive(Debug, Args)]
 pub(crate) struct ShowArguments {
     #[command(flatten)]

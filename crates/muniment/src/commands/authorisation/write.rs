@@ -12,7 +12,6 @@ use crate::commands::sharing::{Lines, Starting, Writing, open, words};
 use crate::exit::Exit;
 use crate::time_input::validity_start;
 
-/// Arguments of `muniment authorisation grant`.
 #[derive(Debug, Args)]
 pub(crate) struct GrantArguments {
     /// The bureau or party that may use the data.
@@ -29,7 +28,6 @@ pub(crate) struct GrantArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment authorisation amend`.
 #[derive(Debug, Args)]
 pub(crate) struct AmendArguments {
     #[command(flatten)]

@@ -10,7 +10,6 @@ use crate::commands::follow_up::one_line;
 use crate::commands::sharing::{Mode, Starting, Writing, either_flag, one_code, open, words};
 use crate::exit::Exit;
 
-/// Arguments of `muniment catalogue publish`.
 #[derive(Debug, Args)]
 pub(crate) struct PublishArguments {
     /// The data set's permanent code, unique among all bureaus. NAME stands for dataset:NAME.
@@ -30,7 +29,6 @@ pub(crate) struct PublishArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment catalogue update`.
 #[derive(Debug, Args)]
 pub(crate) struct UpdateArguments {
     /// The data set's code or title.
@@ -51,7 +49,6 @@ pub(crate) struct UpdateArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment catalogue withdraw`.
 #[derive(Debug, Args)]
 pub(crate) struct WithdrawArguments {
     /// The data set's code or title.

@@ -27,7 +27,6 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
 
-/// Arguments of `muniment certificate revoke`.
 #[derive(Debug, Args)]
 pub(crate) struct RevokeArguments {
     #[command(flatten)]
@@ -58,8 +57,10 @@ pub(super) async fn run(
     contexts_file: &Path,
     arguments: &RevokeArguments,
 ) -> anyhow::Result<Exit> {
-    let ((key, certificate), bureau) = (arguments.named.read(own)?, own_bureau(client)?);
+    let (key, certificate) = arguments.named.read(own)?;
+    let bureau = own_bureau(client)?;
     refuse_unfit(own, key, certificate.as_ref())?;
+
     let reason = arguments.reason.clone().unwrap_or_default();
     let leaf = revoke(client, bureau, (key, certificate.as_ref()), reason).await?;
     prevent_renewal(contexts_file, key)?;
@@ -153,18 +154,23 @@ async fn revoke(
     let bound =
         CertificateBound { fingerprint: key.0.to_vec(), valid, bureau: bureau.0, ..Default::default() };
     let revoked = |hash: Hash| {
-        let (fingerprint, reason) = (hash.0.to_vec(), reason.clone());
-        Body::CertificateRevoked(CertificateRevoked { fingerprint, reason, ..Default::default() })
+        Body::CertificateRevoked(CertificateRevoked {
+            fingerprint: hash.0.to_vec(),
+            reason: reason.clone(),
+            ..Default::default()
+        })
     };
+
     // The last ends the certificate's admission key, and is refused if it has none.
     let bodies = [Body::CertificateBound(bound), revoked(key)]
         .into_iter()
-        .chain(certificate.map(|it| revoked(it.fingerprint)));
+        .chain(certificate.map(|certificate| revoked(certificate.fingerprint)));
     let records = bodies.map(|body| Record {
         occurred_at: Some(Time::at(now())),
         body: Some(body),
         ..Record::default()
     });
+
     let results = Box::pin(client.submit_batch(&client.prepare_batch(records)?, Level::Cosigned)).await?;
     match results.into_iter().nth(1).context("the member sent too few results")? {
         Ok(submitted) => Ok(Some(submitted.place.context("the member named no leaf")?.leaf.0)),
@@ -179,7 +185,9 @@ async fn revoke(
 /// The leaves of the bureau's approvals that wait for a majority.
 async fn pending(client: &Client, bureau: BureauNumber) -> Result<Vec<u64>, Error> {
     let proposals = client.proposals(Freshness::Linearizable).await?.proposals;
-    let approvals =
-        proposals.iter().filter(|it| it.adopted_leaf_index.is_none()).flat_map(|it| &it.approvals);
-    Ok(approvals.filter(|it| it.bureau == bureau.0).map(|it| it.leaf_index).collect())
+    let approvals = proposals
+        .iter()
+        .filter(|proposal| proposal.adopted_leaf_index.is_none())
+        .flat_map(|proposal| &proposal.approvals);
+    Ok(approvals.filter(|approval| approval.bureau == bureau.0).map(|approval| approval.leaf_index).collect())
 }

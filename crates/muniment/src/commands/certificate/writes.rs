@@ -21,7 +21,6 @@ use crate::commands::view::kind_name;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 
-/// Arguments of `muniment certificate writes`.
 #[derive(Debug, Args)]
 pub(crate) struct WritesArguments {
     #[command(flatten)]
@@ -66,7 +65,9 @@ pub(super) async fn run(
     own: &Certificate,
     arguments: &WritesArguments,
 ) -> anyhow::Result<Exit> {
-    let ((key, _), bureau) = (arguments.named.read(own)?, own_bureau(client)?);
+    let (key, _) = arguments.named.read(own)?;
+    let bureau = own_bureau(client)?;
+
     let logged = read(&arguments.logs, (bureau, key))?;
     let from = logged.with_any.first().ok_or_else(|| {
         UsageError(format!(
@@ -74,13 +75,19 @@ pub(super) async fn run(
              the level info"
         ))
     })?;
+
     let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
     let options =
         ListOptions { from: LeafIndex(from), filter, page_size: Some(1_000), ..ListOptions::default() };
-    let (mut records, mut written, mut unknown) = (Box::pin(client.list(options)), 0_u64, 0_u64);
+    let mut records = Box::pin(client.list(options));
+
+    let mut written = 0_u64;
+    let mut unknown = 0_u64;
     while let Some(found) = records.try_next().await? {
-        let (leaf, kind, accepted_at) =
-            (found.leaf.0, kind_name(found.stub.kind), utc(found.stub.accepted_at));
+        let leaf = found.leaf.0;
+        let kind = kind_name(found.stub.kind);
+        let accepted_at = utc(found.stub.accepted_at);
+
         // The member writes these itself.
         let is_of_member = found.stub.kind == Kind::MemberCapabilities.number();
         let (writer, count) = match logged.with_key.contains(leaf) {
@@ -89,6 +96,7 @@ pub(super) async fn run(
             false => ("unknown", &mut unknown),
         };
         *count += 1;
+
         match arguments.output {
             OutputFormat::Table => {
                 console::result(format_args!("{leaf:<10}  {accepted_at}  {writer:<11}  {kind}"))?
@@ -96,6 +104,7 @@ pub(super) async fn run(
             OutputFormat::Json => console::result(to_value(WriteJson { leaf, accepted_at, writer, kind })?)?,
         }
     }
+
     console::note(format_args!(
         "of your bureau's records from leaf {from} on, where the logs begin: {written} with this certificate, and \
          {unknown} whose writer the logs do not name. Earlier certificates of its name have other keys"

@@ -4,12 +4,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::Args;
+use muniment_admin::member_lists;
 use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{MemberCapabilities, RuleSetAdopted};
 use muniment_core::{LeafIndex, Reason};
 use muniment_io::{UsageError, console};
-use muniment_proto::admin::v1::{ListMembersResponse, ListedNode, Standing};
+use muniment_proto::admin::v1::{ListMembersResponse, Standing};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
@@ -17,11 +18,9 @@ use muniment_proto::submission::Level;
 use crate::commands::proposal::submit_body;
 use crate::commands::rules_notice::{self, Consent};
 use crate::exit::Exit;
-use muniment_admin::member_lists;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Arguments of `muniment cluster upgrade`.
 #[derive(Debug, Args)]
 pub(crate) struct UpgradeArguments {
     /// How long to wait for the other bureaus, in seconds. Exits with code 5 if the version is not in force
@@ -87,36 +86,35 @@ fn preview(own: &ListMembersResponse, notice: Option<&str>) -> anyhow::Result<Ex
 async fn advance(client: &Client) -> anyhow::Result<(bool, String)> {
     loop {
         let (node_id, own) = own_member(client).await?;
-        let (rules, known) = (own.rules, own.rules_known);
+        let ListMembersResponse { rules, rules_known: known, .. } = own;
         if rules >= known {
-            return Ok((
-                true,
-                format!("rules version {rules} is in force, the newest that this bureau's member knows"),
-            ));
+            let state =
+                format!("rules version {rules} is in force, the newest that this bureau's member knows");
+            return Ok((true, state));
         }
+
+        let next = rules + 1;
         let members = own.nodes.iter().filter(|node| node.standing() == Standing::Member);
-        let behind: Vec<&ListedNode> = members.filter(|node| node.rules_recorded <= rules).collect();
-        let behind: Vec<_> = behind.into_iter().filter_map(|node| node.member.as_ref()).collect();
+        let behind = members.filter(|node| node.rules_recorded <= rules);
+        let behind = Vec::from_iter(behind.filter_map(|node| node.member.as_ref()));
+
         let body = if behind.iter().any(|member| member.node_id == node_id) {
             Body::MemberCapabilities(MemberCapabilities { node_id, rules_max: known, build: String::new() })
         } else if !behind.is_empty() {
-            let codes: Vec<&str> = behind.iter().map(|member| member.code.as_str()).collect();
-            let (next, codes) = (rules + 1, codes.join(", "));
+            let codes = Vec::from_iter(behind.iter().map(|member| member.code.as_str())).join(", ");
             let advice = "when all have, run it again to approve";
-            return Ok((
-                false,
-                format!("version {next} waits for {codes} to upgrade and run this command; {advice}"),
-            ));
-        } else if let Some(state) = own_approval(client, rules + 1).await? {
+            let state = format!("version {next} waits for {codes} to upgrade and run this command; {advice}");
+            return Ok((false, state));
+        } else if let Some(state) = own_approval(client, next).await? {
             return Ok((false, state));
         } else {
             console::note(format_args!(
-                "approving rules version {}: replicas, backup jobs and `audit run` of releases that do not know it \
-                 will stop",
-                rules + 1
+                "approving rules version {next}: replicas, backup jobs and `audit run` of releases that do not know \
+                 it will stop"
             ))?;
-            Body::RuleSetAdopted(RuleSetAdopted { rules: rules + 1 })
+            Body::RuleSetAdopted(RuleSetAdopted { rules: next })
         };
+
         match submit_body(client, body, Level::Committed).await {
             // Another bureau's approval came first.
             Err(error)
@@ -131,6 +129,7 @@ async fn advance(client: &Client) -> anyhow::Result<(bool, String)> {
 async fn own_member(client: &Client) -> anyhow::Result<(u64, ListMembersResponse)> {
     let bureau = client.bureau().context(UsageError("the context needs --bureau".to_owned()))?;
     let size = client.statistics(Freshness::Linearizable).await?.header.map_or(0, |header| header.tree_size);
+
     loop {
         let is_own = |response: &ListMembersResponse| {
             let header = response.header.as_ref()?;
@@ -153,15 +152,19 @@ async fn own_member(client: &Client) -> anyhow::Result<(u64, ListMembersResponse
 async fn own_approval(client: &Client, rules: u32) -> anyhow::Result<Option<String>> {
     let known = client.proposals(Freshness::Linearizable).await?;
     for proposal in known.proposals.iter().filter(|proposal| proposal.adopted_leaf_index.is_none()) {
-        let own = proposal.approvals.iter().find(|it| Some(it.bureau) == client.bureau().map(|own| own.0));
+        let own = proposal
+            .approvals
+            .iter()
+            .find(|approval| Some(approval.bureau) == client.bureau().map(|own| own.0));
         let Some(own) = own else { continue };
         let record = client.get(RecordName::Leaf(LeafIndex(own.leaf_index)), Freshness::Linearizable).await?;
         if record.record.and_then(|record| record.body)
             == Some(Body::RuleSetAdopted(RuleSetAdopted { rules }))
         {
-            let (approved, needed) = (proposal.approvals.len(), known.needed);
             return Ok(Some(format!(
-                "version {rules} has {approved} of {needed} approvals; other bureaus approve by running this command"
+                "version {rules} has {} of {} approvals; other bureaus approve by running this command",
+                proposal.approvals.len(),
+                known.needed
             )));
         }
     }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use axum::Router;
 use axum::routing::get;
 use muniment_client::Client;
@@ -36,7 +36,7 @@ pub(super) async fn start(
 ) -> anyhow::Result<Option<Arc<SharedStore>>> {
     let Some(store) = choose(connection, client, arguments)?.map(Arc::new) else {
         if arguments.metrics.is_some() {
-            return Err(UsageError("--metrics describes a store: add --store DIR".to_owned()).into());
+            bail!(UsageError("--metrics describes a store: add --store DIR".to_owned()));
         }
         return Ok(None);
     };

@@ -17,7 +17,6 @@ use crate::commands::store::{Reading, StoreArguments};
 use crate::commands::{sheet, stale};
 use crate::exit::Exit;
 
-/// Arguments of `muniment finding list`.
 #[derive(Debug, Args)]
 #[expect(clippy::struct_excessive_bools, reason = "the flags of a command")]
 pub(crate) struct ListArguments {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::{ArgGroup, Args};
 use muniment_client::Client;
 use muniment_core::follow_up::Answer;
@@ -73,15 +73,16 @@ pub(super) async fn run(
 ) -> anyhow::Result<Exit> {
     let ReplyArguments { leaves, filters, text, corrections_until, retract, dry_run, output, .. } = arguments;
     if answer != Answer::Accept && text.is_none() {
-        return Err(UsageError("add --text with your bureau's reasons".to_owned()).into());
+        bail!(UsageError("add --text with your bureau's reasons".to_owned()));
     }
-    let (bureau, period) = (follow_up::own_bureau(client)?, filters.period()?);
+    let bureau = follow_up::own_bureau(client)?;
+    let period = filters.period()?;
     require_rules(client, RulesVersion::FOLLOW_UP).await?;
 
     let source =
         Reading::open(connection, stale::reported(client, false), &arguments.store, Need::Current).await?;
-    let mut reader = source.evaluator().await?;
-    let selection = filters.selection(&reader.bureaus)?;
+    let mut evaluator = source.evaluator().await?;
+    let selection = filters.selection(&evaluator.bureaus)?;
     let replying = Replying {
         bureau,
         answer,
@@ -91,9 +92,9 @@ pub(super) async fn run(
     };
     let leaves: BTreeSet<LeafIndex> = leaves.into_iter().map(LeafIndex).collect();
     let drafts = if leaves.is_empty() {
-        Box::pin(replying.to_unanswered(&mut reader, &period, &selection)).await?
+        Box::pin(replying.to_unanswered(&mut evaluator, &period, &selection)).await?
     } else {
-        Box::pin(replying.to_leaves(&mut reader, &leaves, &selection)).await?
+        Box::pin(replying.to_leaves(&mut evaluator, &leaves, &selection)).await?
     };
     source.finish();
 
@@ -101,6 +102,7 @@ pub(super) async fn run(
         .iter()
         .map(|draft| follow_up::prepare(client, draft.record.clone(), "--text", &replying.text))
         .collect::<Result<Vec<_>, _>>()?;
+
     let mut rows = Rows::new(&["reply", "answer", "type", "count", "leaves"]);
     let mut submissions = Vec::new();
     for (done, (draft, record)) in drafts.iter().zip(&records).enumerate() {
@@ -118,22 +120,23 @@ pub(super) async fn run(
         let json = ReplyJson { leaf: leaf.map(|leaf| leaf.0), r#type: draft.kind.name(), leaves };
         rows.push(cells(leaf, answer, draft), json);
     }
+
     rows.print(output)?;
     submissions.into_iter().try_for_each(Submission::confirm)?;
 
-    for leaf in drafts.iter().flat_map(|it| &it.still_accepted) {
+    for leaf in drafts.iter().flat_map(|draft| &draft.still_accepted) {
         console::note(format_args!("your acceptance of leaf {leaf} stands: add --retract to take it back"))?;
     }
     if drafts.is_empty() {
         console::note("no unanswered finding is selected, so nothing was written")?;
     }
-    note_cases(&reader.awaiting_cases(), bureau, &Vec::from_iter(leaves))?;
+    note_cases(&evaluator.awaiting_cases(), bureau, &Vec::from_iter(leaves))?;
     Ok(Exit::Ok)
 }
 
 fn cells(leaf: Option<LeafIndex>, answer: Answer, Draft { kind, leaves, .. }: &Draft) -> Vec<String> {
     let mut named: Vec<String> = leaves.iter().take(NAMED_MAX).map(LeafIndex::to_string).collect();
     named.extend(leaves.iter().skip(NAMED_MAX).next_back().map(|last| format!("... {last}")));
-    let leaf = leaf.map_or_else(|| "(dry run)".to_owned(), |it| it.to_string());
+    let leaf = leaf.map_or_else(|| "(dry run)".to_owned(), |leaf| leaf.to_string());
     vec![leaf, answer.name().to_owned(), kind.label(), leaves.len().to_string(), named.join(" ")]
 }

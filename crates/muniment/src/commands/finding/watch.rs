@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use axum::Router;
 use axum::http::header;
 use axum::routing::get;
@@ -41,7 +41,6 @@ const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
 const DIRECT_POLL_INTERVAL: Duration = Duration::from_mins(5);
 const STORE_POLL_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Arguments of `muniment finding watch`.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArguments {
     /// The address for /metrics, such as 127.0.0.1:9466. It needs no certificate, and shows bureaus' findings.
@@ -98,7 +97,8 @@ fn interval(text: &str) -> Result<Duration, String> {
     let seconds = |(unit, seconds): (char, u64)| {
         Some(u64::from(text.strip_suffix(unit)?.parse::<u16>().ok()?) * seconds)
     };
-    let found = [('s', 1), ('m', 60), ('h', 3_600)].into_iter().find_map(seconds).filter(|it| *it > 0);
+    let found =
+        [('s', 1), ('m', 60), ('h', 3_600)].into_iter().find_map(seconds).filter(|seconds| *seconds > 0);
     found.map(Duration::from_secs).ok_or_else(|| "expected a duration such as 30s, 5m or 1h".to_owned())
 }
 
@@ -198,7 +198,7 @@ async fn start_server(
         get(move || std::future::ready(([(header::CONTENT_TYPE, CONTENT_TYPE)], page.lock().text())));
     Ok(tokio::spawn(async move {
         axum::serve(listener, Router::new().route("/metrics", metrics)).await.context("serve the metrics")?;
-        anyhow::bail!("the server of the metrics has stopped")
+        bail!("the server of the metrics has stopped")
     }))
 }
 
@@ -250,8 +250,8 @@ fn exposition(waiting: &Waiting, at: UnixMillis) -> String {
 }
 
 fn last_success(bureau: &str, at: UnixMillis) -> String {
-    let (help, sample) =
-        ("When the findings were last read; 0 if never.", (vec![("concerns", bureau)], at.0 / 1_000));
+    let help = "When the findings were last read; 0 if never.";
+    let sample = (vec![("concerns", bureau)], at.0 / 1_000);
     gauge("muniment_findings_last_success_timestamp_seconds", help, [sample])
 }
 
@@ -293,7 +293,7 @@ mod tests {
     #[test]
     fn an_interval_has_a_unit_and_is_not_zero() {
         let seconds = ["30s", "5m", "1h", "5", "0s", "s", "99999999h"]
-            .map(|it| interval(it).ok().map(|it| it.as_secs()));
+            .map(|text| interval(text).ok().map(|interval| interval.as_secs()));
         assert_eq!(seconds, [Some(30), Some(300), Some(3_600), None, None, None, None]);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::{Args, ValueEnum};
 use muniment_client::{Client, LicenceCheck, LicenceCheckOptions, LicenceStatus};
 use muniment_core::v1::record::Body;
@@ -25,7 +25,6 @@ use crate::options::OutputFormat;
 use crate::rows::print_one;
 use crate::time_input::instant;
 
-/// Arguments of `muniment licence check`.
 #[derive(Debug, Args)]
 pub(crate) struct CheckArguments {
     /// The licence's number, such as F-17, or its full SCHEME:VALUE.
@@ -157,9 +156,7 @@ struct RecordedJson<'a> {
 
 pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::Result<Exit> {
     if arguments.record && stale::is_allowed() {
-        return Err(
-            UsageError("a stale check cannot be recorded: omit --stale or --record".to_owned()).into()
-        );
+        bail!(UsageError("a stale check cannot be recorded: omit --stale or --record".to_owned()));
     }
 
     let checked = Box::pin(check_spellings(client, arguments)).await?;

@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal as _, Read as _};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use muniment_client::tag::Person;
 use muniment_io::{UsageError, console};
 
@@ -18,7 +18,7 @@ pub(super) fn read() -> anyhow::Result<Vec<Person>> {
     let mut bytes = Vec::new();
     io::stdin().take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes).context("read stdin")?;
     if bytes.len() > BYTES_MAX {
-        return Err(UsageError("stdin is too long: give only this licence's holders".to_owned()).into());
+        bail!(UsageError("stdin is too long: give only this licence's holders".to_owned()));
     }
     let text =
         str::from_utf8(&bytes).map_err(|_| UsageError("stdin is not UTF-8: save it as UTF-8".to_owned()))?;

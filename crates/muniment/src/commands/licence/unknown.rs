@@ -28,7 +28,6 @@ use crate::time_input::{first_time, last_time};
 
 const CHECKS_IN_FLIGHT: usize = 16;
 
-/// Arguments of `muniment licence unknown`.
 #[derive(Debug, Args)]
 pub(crate) struct UnknownArguments {
     /// Issuer, as SCHEME:VALUE, a bureau's name or a party's title. A bureau's name does not include its party list.
@@ -93,12 +92,12 @@ pub(super) async fn run(client: &Client, arguments: &UnknownArguments) -> anyhow
     let ledger = stale::ledger(client, Proof::List);
     let mut uses = Box::pin(read_uses(&ledger, &question)).await?;
 
-    let mut reader = views::selecting_reader(&ledger, corrected_since(&question)).await?;
-    if let Some(reader) = &mut reader {
-        uses.apply_corrections(reader, &[question], false).await?;
+    let mut evaluator = views::selecting_evaluator(&ledger, corrected_since(&question)).await?;
+    if let Some(evaluator) = &mut evaluator {
+        uses.apply_corrections(evaluator, &[question], false).await?;
     }
     let no_corrections = Corrections::default();
-    let corrections = reader.as_ref().map_or(&no_corrections, Evaluator::corrections);
+    let corrections = evaluator.as_ref().map_or(&no_corrections, Evaluator::corrections);
 
     let Some(unknown) = Box::pin(unknown_licences(client, &uses, corrections)).await? else {
         console::note("cannot tell: the member gives a status of a later release. Upgrade muniment")?;

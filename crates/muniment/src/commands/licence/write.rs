@@ -54,7 +54,6 @@ impl Which {
     }
 }
 
-/// Arguments of `muniment licence issue`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("end").required(true)))]
 pub(crate) struct IssueArguments {
@@ -90,7 +89,6 @@ pub(crate) struct IssueArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment licence renew`.
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("change").required(true).multiple(true)))]
 pub(crate) struct RenewArguments {
@@ -121,7 +119,6 @@ pub(crate) struct RenewArguments {
     writing: Writing,
 }
 
-/// Arguments of `muniment licence suspend`.
 #[derive(Debug, Args)]
 pub(crate) struct SuspendArguments {
     /// The suspension's last day, or a time. Default: until it is resumed.

@@ -35,21 +35,21 @@ struct LeftOut {
 
 impl<'a> Selection<'a> {
     /// Reads the corrections, if any can change the list.
-    pub(in crate::commands) async fn reader(&self) -> anyhow::Result<Option<Evaluator<'a>>> {
+    pub(in crate::commands) async fn evaluator(&self) -> anyhow::Result<Option<Evaluator<'a>>> {
         self.period.check()?;
 
         let question = self.question();
         if !depends_on_corrections(&question) {
             return Ok(None);
         }
-        views::selecting_reader(self.ledger, corrected_since(&question)).await
+        views::selecting_evaluator(self.ledger, corrected_since(&question)).await
     }
 
     /// Reads the first records that are selected, and whose corrected version `is_match` accepts. Prints where to
     /// continue, and which records lack a checkpoint and rest on one member's word.
     pub(in crate::commands) async fn read(
         &self,
-        mut reader: Option<&mut Evaluator<'_>>,
+        mut evaluator: Option<&mut Evaluator<'_>>,
         mut is_match: impl FnMut(&LedgerRecord) -> bool,
     ) -> anyhow::Result<Listing> {
         let question = self.question();
@@ -58,10 +58,10 @@ impl<'a> Selection<'a> {
         let mut left_out = LeftOut::default();
 
         let mut gained = BTreeSet::new();
-        if let Some(reader) = &mut reader {
-            for record in Box::pin(reader.corrected_matches(std::slice::from_ref(&question))).await? {
+        if let Some(evaluator) = &mut evaluator {
+            for record in Box::pin(evaluator.corrected_matches(std::slice::from_ref(&question))).await? {
                 gained.insert(record.leaf);
-                let corrected = reader.corrections().in_effect(&record);
+                let corrected = evaluator.corrections().in_effect(&record);
                 if record.leaf >= self.options.from && is_match(&corrected) {
                     self.offer(&mut listing, &mut left_out, &record, &corrected)?;
                 }
@@ -80,13 +80,13 @@ impl<'a> Selection<'a> {
             if question.flags_any != 0 && record.stub.verdict.0 & question.flags_any == 0 {
                 continue;
             }
-            if let Some(reader) = &mut reader
+            if let Some(evaluator) = &mut evaluator
                 && self.period.overlaps(&record)
             {
-                reader.cover_corrections(record.stub.accepted_at).await?;
+                evaluator.cover_corrections(record.stub.accepted_at).await?;
             }
 
-            let corrections = reader.as_deref().map_or(&no_corrections, Evaluator::corrections);
+            let corrections = evaluator.as_deref().map_or(&no_corrections, Evaluator::corrections);
             let corrected = corrections.in_effect(&record);
             if !self.period.overlaps(&corrected) || !is_match(&corrected) {
                 unclear += u64::from(self.period.may_overlap(&record));

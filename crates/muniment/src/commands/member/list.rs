@@ -23,7 +23,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const PROPOSALS_TIMEOUT: Duration = Duration::from_secs(10);
 const ROSTER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Arguments of `muniment member list`.
 #[derive(Debug, Args)]
 pub(crate) struct ListArguments {
     /// First wait until no change is proposed or under way, and show the progress. Exits with code 5 if that
@@ -38,6 +37,7 @@ pub(crate) struct ListArguments {
 pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
     let until = arguments.wait.map(|seconds| Instant::now() + Duration::from_secs(seconds));
     let mut printed = Vec::new();
+
     loop {
         let may_wait = until.is_some_and(|until| Instant::now() < until);
         match member_lists(client).await.map(|mut member_lists| member_lists.swap_remove(0)) {
@@ -46,6 +46,7 @@ pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::R
                 let rows = rows(&response, &pending);
                 let waiting: Vec<String> =
                     rows.iter().filter_map(Row::progress).chain(unread.clone()).collect();
+
                 if waiting.is_empty() || !may_wait {
                     print(&response, rows, arguments.output)?;
                     cost_of_changes(client, response.epoch).await.iter().try_for_each(console::note)?;
@@ -56,12 +57,14 @@ pub(super) async fn run(client: &Client, arguments: &ListArguments) -> anyhow::R
                         Exit::Undecidable
                     });
                 }
+
                 waiting.iter().filter(|line| !printed.contains(*line)).try_for_each(console::note)?;
                 printed = waiting;
             }
             Err(error) if may_wait && error.class() == Class::Unavailable => {}
             Err(error) => return Err(error.into()),
         }
+
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
@@ -80,10 +83,12 @@ async fn pending(client: &Client, response: &ListMembersResponse) -> (Vec<Pendin
 async fn cost_of_changes(client: &Client, epoch: u64) -> Option<String> {
     let roster = (epoch > 0).then(|| Box::pin(client.roster_with(Freshness::StaleOk { max_lag: None })))?;
     let roster = tokio::time::timeout(ROSTER_TIMEOUT, roster).await.ok()?.ok()?;
+
     let handovers = roster.handovers_to(roster.epoch()).iter();
     // A receipt has them in base64.
-    let in_receipts = handovers.map(|it| it.to_message().encoded_len()).sum::<usize>() * 4 / 3;
+    let in_receipts = handovers.map(|handover| handover.to_message().encoded_len()).sum::<usize>() * 4 / 3;
     let stored = roster.encode().len().saturating_sub(roster.founding().encode().len());
+
     Some(format!(
         "membership changes add about {} kB to each new receipt, and use about {} of the 2,097 kB that they may",
         in_receipts.div_ceil(1_000),
@@ -158,12 +163,13 @@ impl Row<'_> {
     fn waits_for(&self) -> String {
         let own = Some(self.node.waits_for.clone()).filter(|text| !text.is_empty());
         let all: Vec<String> =
-            own.into_iter().chain(self.proposals.iter().map(|it| it.waits_for())).collect();
+            own.into_iter().chain(self.proposals.iter().map(|change| change.waits_for())).collect();
         all.join("; ")
     }
 
     fn progress(&self) -> Option<String> {
-        let (member, waits_for) = (self.node.member.clone().unwrap_or_default(), self.waits_for());
+        let member = self.node.member.clone().unwrap_or_default();
+        let waits_for = self.waits_for();
         (!waits_for.is_empty()).then(|| format!("{}, node {}: {waits_for}", member.code, member.node_id))
     }
 }
@@ -219,6 +225,7 @@ fn print(response: &ListMembersResponse, listed: Vec<Row<'_>>, output: RowsForma
         ];
         rows.push(cells, json);
     }
+
     rows.print(output)?;
     let ListMembersResponse { epoch, q, rules, .. } = response;
     Ok(console::note(format_args!(

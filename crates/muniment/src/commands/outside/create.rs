@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use muniment_admin::founders::{read_roster, read_trust};
 use muniment_admin::outside::{Request, check_never_member, self_signed};
@@ -22,7 +22,6 @@ use crate::options::OutputFormat;
 use crate::rows::print_one;
 use crate::{contexts, secret};
 
-/// Arguments of `muniment outside request`.
 #[derive(Debug, Args)]
 pub(crate) struct RequestArguments {
     /// The ledger's founding file, or a roster from `muniment member export`.
@@ -62,21 +61,26 @@ struct RequestJson<'a> {
 
 /// Runs `muniment outside request`. Calls no ledger, and writes nothing until its input is checked.
 pub(crate) fn run(connection: &Connection, arguments: &RequestArguments) -> anyhow::Result<Exit> {
-    let (roster, bureau) = (read_roster(&arguments.founding)?, BureauNumber(arguments.bureau));
+    let roster = read_roster(&arguments.founding)?;
+    let bureau = BureauNumber(arguments.bureau);
     check_never_member(&roster, bureau)?;
-    let (file, name) = (contexts::file(connection)?, connection.context.as_deref().unwrap_or("outside"));
-    let (mut contexts, files) = (Contexts::read(&file)?, Files::unused(&arguments.out)?);
+
+    let file = contexts::file(connection)?;
+    let name = connection.context.as_deref().unwrap_or("outside");
+    let mut contexts = Contexts::read(&file)?;
+    let files = Files::unused(&arguments.out)?;
+
     let known = contexts.contexts.get(name);
     let is_renewal = known.is_some();
-    let trust = known.map_or_else(|| files.key.with_file_name("trust.json"), |it| resolve(&file, &it.trust));
+    let trust =
+        known.map_or_else(|| files.key.with_file_name("trust.json"), |known| resolve(&file, &known.trust));
     if let Some(known) = known
         && Certificate::read(&resolve(&file, &known.certificate))?.outside != Some(bureau)
     {
         let remedy = "choose another name with --context";
-        return Err(
-            UsageError(format!("the context {name} is not bureau {bureau}'s outside one: {remedy}")).into()
-        );
+        bail!(UsageError(format!("the context {name} is not bureau {bureau}'s outside one: {remedy}")));
     }
+
     let has_trust = trust.exists();
     let trusted = if has_trust { read_trust(&trust)? } else { roster.trust_file() };
     founders::check(&roster, &arguments.founding, &trusted, &trust)?;

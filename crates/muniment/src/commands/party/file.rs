@@ -23,12 +23,15 @@ fn parse(bytes: &[u8]) -> Result<Vec<Word>, String> {
     if !table.is_unicode {
         return Err(Table::NOT_UNICODE.to_owned());
     }
-    let (name, title) = (table.column("name")?, table.column("title")?);
+
+    let name = table.column("name")?;
+    let title = table.column("title")?;
     if title.is_none() && table.columns.iter().filter(|column| !column.is_empty()).count() > 1 {
         return Err(
             "no column is called `title`: rename the one with the titles, or keep only `name`".to_owned()
         );
     }
+
     let mut titles = BTreeMap::new();
     for (line, cells) in table.rows() {
         let cell = |at: Option<usize>| at.and_then(|at| cells.get(at)).map_or("", String::as_str);

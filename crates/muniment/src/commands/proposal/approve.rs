@@ -13,7 +13,6 @@ use crate::failure;
 use crate::options::OutputFormat;
 use crate::rows::Rows;
 
-/// Arguments of `muniment proposal approve`.
 #[derive(Debug, Args)]
 pub(crate) struct ApproveArguments {
     /// Leaf index of each proposal, or of any of its approvals.

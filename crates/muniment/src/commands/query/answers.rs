@@ -29,8 +29,9 @@ pub(super) struct Answers<'a> {
 }
 
 pub(super) async fn start(ledger: Ledger<'_>, question: &Question) -> anyhow::Result<Answer> {
-    let (question, unproven) = (question.clone(), ledger.proof != Proof::Quorum);
-    let options = QueryOptions { question, freshness: ledger.freshness, unproven, page_size: None };
+    let unproven = ledger.proof != Proof::Quorum;
+    let options =
+        QueryOptions { question: question.clone(), freshness: ledger.freshness, unproven, page_size: None };
     Ok(Box::pin(ledger.client.query(options)).await.map_err(muniment_reader::Error::from)?)
 }
 
@@ -45,27 +46,37 @@ impl<'a> Answers<'a> {
         if save.is_some() {
             plan.only_question()?;
         }
-        let (mut listing, mut corrections, mut file) = (Listing::new(), BTreeSet::new(), None);
-        let (mut size, mut signers, mut withheld) = (plan.tree_size.unwrap_or(u64::MAX), Vec::new(), 0);
+
+        let mut listing = Listing::new();
+        let mut corrections = BTreeSet::new();
+        let mut file = None;
+        let mut size = plan.tree_size.unwrap_or(u64::MAX);
+        let mut signers = Vec::new();
+        let mut withheld = 0;
+
         for question in &plan.parts {
             let mut answer = start(ledger, question).await?;
             size = size.min(answer.verified().checkpoint().checkpoint.body.size.0);
             if let Some(path) = save {
                 file = Some(AnswerFile::begin(path, &answer).await?);
             }
+
             while let Some(page) = answer.next_page().await.map_err(muniment_reader::Error::from)? {
                 file.iter_mut().try_for_each(|saved| saved.write(&file::page_line(&page.evidence)))?;
                 for record in page.records.iter().filter(|record| record.leaf.0 < size) {
                     listing.push(record, is_by_time)?;
                     withheld += usize::from(record.is_withheld());
-                    corrections.extend(
-                        (record.stub.kind == Kind::Corrected.number() && !record.is_withheld())
-                            .then_some(record.leaf),
-                    );
+                    if record.stub.kind == Kind::Corrected.number() && !record.is_withheld() {
+                        corrections.insert(record.leaf);
+                    }
                 }
             }
-            let new: Vec<_> =
-                answer.verified().signers().map(str::to_owned).filter(|it| !signers.contains(it)).collect();
+            let new: Vec<_> = answer
+                .verified()
+                .signers()
+                .map(str::to_owned)
+                .filter(|signer| !signers.contains(signer))
+                .collect();
             signers.extend(new);
         }
         let parts =

@@ -12,6 +12,7 @@ pub(crate) fn in_words(question: &Question, time: fn(UnixMillis) -> String) -> S
     let texts = |values: &[String]| values.iter().map(|text| format!("{text:?}")).collect();
     let digests = |values: &[Vec<u8>]| values.iter().map(|value| hex(value)).collect();
     let period = |period| period_in_words(period, time);
+
     let lists: [(&str, Vec<String>); 14] = [
         ("provider", texts(providers)),
         ("consumer", texts(consumers)),
@@ -28,6 +29,7 @@ pub(crate) fn in_words(question: &Question, time: fn(UnixMillis) -> String) -> S
         ("occurred", question.occurred.map(period).into_iter().collect()),
         ("accepted", question.accepted.map(period).into_iter().collect()),
     ];
+
     let set = lists.iter().filter(|(_, values)| !values.is_empty());
     let conditions: Vec<String> =
         set.map(|(name, values)| format!("{name} {}", values.join(" or "))).collect();

@@ -12,7 +12,6 @@ use crate::commands::view;
 use crate::exit::Exit;
 use crate::time_input::{validity_end, validity_start};
 
-/// Arguments of `muniment record correct`.
 #[derive(Debug, Args)]
 pub(crate) struct CorrectArguments {
     /// Leaf index of the wrong record.

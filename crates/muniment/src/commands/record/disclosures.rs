@@ -22,12 +22,12 @@ pub(super) async fn of(client: &Client, record: &LedgerRecord) -> Result<Vec<Led
         kinds: vec![Kind::Disclosed.number().into()],
         ..RecordFilter::default()
     };
-    let (from, target) = (LeafIndex(record.leaf.0.saturating_add(1)), Some(Leaf { index: record.leaf.0 }));
+    let from = LeafIndex(record.leaf.0.saturating_add(1));
     let later = client.list(ListOptions { from, filter: Some(filter), ..stale::list_options() });
-    later
-        .try_filter(|it| std::future::ready(body(it).is_some_and(|it| it.target == target)))
-        .try_collect()
-        .await
+
+    let target = Some(Leaf { index: record.leaf.0 });
+    let applies = |later: &LedgerRecord| body(later).is_some_and(|disclosed| disclosed.target == target);
+    later.try_filter(|later| std::future::ready(applies(later))).try_collect().await
 }
 
 fn body(later: &LedgerRecord) -> Option<&Disclosed> {

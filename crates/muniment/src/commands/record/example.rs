@@ -26,7 +26,6 @@ const KINDS: &[(&str, &str)] = &[
     ("annotated", "the annotated record; set `target` to its leaf index"),
 ];
 
-/// Arguments of `muniment record example`.
 #[derive(Debug, Args)]
 pub(crate) struct ExampleArguments {
     /// Record kind.
@@ -56,8 +55,9 @@ fn bytes(byte: u8) -> String {
 
 fn body(kind: &str) -> Value {
     let now = now().0;
-    let (provider, consumer, data_set) =
-        ("org:example-health", "org:example-clinic", "dataset:example-vaccinations");
+    let provider = "org:example-health";
+    let consumer = "org:example-clinic";
+    let data_set = "dataset:example-vaccinations";
     let period = json!({"from_ms": now - DAY_MS, "to_ms": now + 365 * DAY_MS});
     match kind {
         "catalogue_published" => json!({

@@ -122,11 +122,11 @@ pub(super) async fn explain(client: &Client, arguments: &ExplainArguments) -> an
     };
 
     let mut later = disclosures::of(client, &record).await?;
-    lines.extend(later.iter().filter_map(disclosures::in_words).map(|it| ("disclosed", it)));
+    lines.extend(later.iter().filter_map(disclosures::in_words).map(|text| ("disclosed", text)));
     for correction in read.iter().flat_map(|(view, _)| &view.corrections) {
         later.push(client.get(RecordName::Leaf(LeafIndex(correction.leaf)), stale::freshness()).await?);
     }
-    later.sort_by_key(|it| it.leaf);
+    later.sort_by_key(|record| record.leaf);
 
     let json = ExplanationJson {
         leaf: record.leaf.0,
@@ -203,6 +203,7 @@ async fn explain_authorisation(
         let by = suspension.leaf_index;
         lines.push(("suspended", format!("by leaf {by}, [{}, {})", utc(UnixMillis(from)), view::end(to))));
     }
+
     let revoked_by = match state.revoked_from_ms {
         Some(from) => {
             let by = revocation(client, leaf).await?;

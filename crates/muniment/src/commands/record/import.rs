@@ -6,6 +6,7 @@ mod progress;
 use std::path::Path;
 use std::sync::Arc;
 
+use anyhow::bail;
 use muniment_client::{Class, Client, Error};
 use muniment_core::{Kind, Reason};
 use muniment_import::{Counts, Job, Owners, Report};
@@ -16,6 +17,7 @@ use serde::Serialize;
 
 use self::progress::Bar;
 use super::{EqualRows, ImportArguments};
+use crate::commands::follow_up::own_bureau;
 use crate::commands::{stale, tag};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
@@ -31,15 +33,14 @@ pub(super) async fn import(
     if let Some(rejects) = &arguments.rejects {
         muniment_import::check_rejects(rejects)?;
     }
-    let submitter = client.bureau().ok_or_else(|| {
-        UsageError("the context has no bureau: run `muniment context set NAME --bureau NUMBER`".to_owned())
-    })?;
+    let submitter = own_bureau(client)?;
+
     let citations = arguments.citations.iter().cloned().collect();
     let mut import = Import::new(client.trust().ledger_id, submitter, citations, now);
     if mapping.needs_tag_keys() != arguments.tag_keys.is_some() {
         let what =
             "--tag-keys and a mapping's `subject_tags` or `holder_tag` need each other: use both, or neither";
-        return Err(UsageError(what.to_owned()).into());
+        bail!(UsageError(what.to_owned()));
     }
     import.tag_keys =
         arguments.tag_keys.as_ref().map(|dir| tag::load_own(client, dir)).transpose()?.map(Arc::new);
@@ -69,9 +70,11 @@ pub(super) async fn import(
     let is_for_licences = job.mapping.is_for_licences();
     let report = Box::pin(muniment_import::run(client, job, &owners, Arc::new(Bar::new()))).await?;
     let Report { counts, doubled, .. } = report;
+
     print(&report, count, is_for_licences, output)?;
     note_replaced(counts)?;
     note_equal_rows(counts, doubled)?;
+
     if counts.holes > 0 {
         console::note(format_args!(
             "skipped {} runs of NUL bytes: either a crash lost the rows there, or the writer preallocated \
@@ -97,6 +100,7 @@ pub(crate) async fn read_ledger_inputs(
     if !mapping.needs_grants() && !mapping.is_register() && !mapping.is_for_licences() {
         return Ok(Owners::default());
     }
+
     let owners = Parties::read(client, stale::freshness()).await?.owners;
     if mapping.needs_grants() {
         muniment_import::read_grants(client, &owners, import).await?;
@@ -122,16 +126,20 @@ fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
     let mapping = built_in::file_or_named(&arguments.mapping)?;
     crate::mapping::warn_of_placeholder(&arguments.mapping)?;
     if arguments.exported.is_some() && !mapping.is_for_licences() {
-        return Err(UsageError("--exported applies only to licences: remove it".to_owned()).into());
+        bail!(UsageError("--exported applies only to licences: remove it".to_owned()));
     }
     if arguments.exported.is_some_and(|time| time > now()) {
-        return Err(UsageError("--exported is in the future: check it, and its time zone".to_owned()).into());
+        bail!(UsageError("--exported is in the future: check it, and its time zone".to_owned()));
     }
+
     match &arguments.terminal {
         Some(name) => Ok(mapping.with_terminal(name)),
         None if mapping.needs_terminal() => {
-            let (file, what) = (arguments.mapping.display(), "name it with `--terminal NAME`");
-            Err(UsageError(format!("{file} reads logs that don't name their server: {what}")).into())
+            let what = "name it with `--terminal NAME`";
+            bail!(UsageError(format!(
+                "{} reads logs that don't name their server: {what}",
+                arguments.mapping.display()
+            )))
         }
         None => Ok(mapping),
     }

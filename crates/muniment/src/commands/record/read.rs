@@ -32,6 +32,7 @@ pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Re
 
     let stub = &record.stub;
     let proven = record.included_in.map(|size| format!("included in the cosigned checkpoint of size {size}"));
+
     let mut lines = vec![
         ("leaf", record.leaf.to_string()),
         ("kind", view::kind_name(stub.kind).to_owned()),
@@ -90,10 +91,10 @@ pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::
         limit: row_limit(arguments.limit, arguments.output),
         is_by_time: arguments.period.sorts_by_occurrence(false),
     };
-    let mut reader = selection.reader().await?;
-    let records = Box::pin(selection.read(reader.as_mut(), |_| true)).await?;
+    let mut evaluator = selection.evaluator().await?;
+    let records = Box::pin(selection.read(evaluator.as_mut(), |_| true)).await?;
 
-    let beside = reader.as_ref().map(Evaluator::corrections).map_or(Beside::Nothing, Beside::Corrections);
+    let beside = evaluator.as_ref().map(Evaluator::corrections).map_or(Beside::Nothing, Beside::Corrections);
     records.printer(&bureaus, beside).print(arguments.output)?;
     Ok(Exit::Ok)
 }
@@ -103,9 +104,11 @@ pub(super) async fn watch(client: &Client, arguments: &WatchArguments) -> anyhow
     let filter = arguments.filter.filter(&bureaus)?;
     let options = WatchOptions { from: LeafIndex(arguments.from), filter };
     let mut watch = std::pin::pin!(client.watch(options));
+
     if arguments.output == RowsFormat::Csv {
         console::result(sheet::head(sheet::COLUMNS))?;
     }
+
     let mut left = arguments.count;
     while left != Some(0) {
         match watch.next().await {

@@ -1,5 +1,6 @@
 //! The lines that `munimentd recover` writes for a successor ledger: records with an extra `recovered` field.
 
+use anyhow::bail;
 use muniment_client::{Client, Prepared};
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
@@ -22,21 +23,23 @@ pub(super) fn prepare(
 ) -> anyhow::Result<Prepared> {
     if let Some(review) = line.get("review") {
         let advice = "decide whether it still holds, correct it, and remove the field `review`";
-        return Err(UsageError(format!("this decision is under review ({review}): {advice}")).into());
+        bail!(UsageError(format!("this decision is under review ({review}): {advice}")));
     }
+
     let recovered = line.remove(FIELD).unwrap_or_default();
     let own = own_code(client);
     if let Some(bureau) = recovered["bureau"].as_str().filter(|bureau| *bureau != own) {
-        return Err(UsageError(format!(
+        bail!(UsageError(format!(
             "this is a decision of {bureau}, and would become {own}'s: use a context of {bureau}. To take it over on \
              purpose, change `recovered.bureau` in the line"
-        ))
-        .into());
+        )));
     }
+
     let mut record = proto_json::from_json("muniment.v1.Record", &Value::Object(line).to_string())?;
     if let Some(code) = recovered["about"].as_str() {
         renumber(client, code, &mut record)?;
     }
+
     let prepared = stream_blind::repeatable(connection, client, record)?;
     // For an expired request ID, the client looks for the record by its digest, and submits it only if it is
     // missing. The refused attempt is ordered after any request still in flight from an interrupted run.
@@ -64,7 +67,9 @@ fn renumber(client: &Client, code: &str, record: &mut Record) -> anyhow::Result<
 
 /// The caller's bureau, named as `recover` names its files.
 fn own_code(client: &Client) -> String {
-    let (trust, number) = (client.current_trust(), client.bureau().map_or(0, |number| number.0));
+    let trust = client.current_trust();
+    let number = client.bureau().map_or(0, |number| number.0);
+
     let member = trust.epochs.iter().flat_map(|list| &list.members).find(|member| member.number.0 == number);
     member.map_or_else(|| format!("bureau-{number}"), |member| member.code.clone())
 }

@@ -47,8 +47,10 @@ fn stream_key(connection: &Connection) -> anyhow::Result<Option<Vec<u8>>> {
     let Chosen { file, context, .. } = Chosen::read(connection)?;
     let default = context.key.with_file_name("stream.key");
     let path = resolve(&file, context.stream_key.as_ref().unwrap_or(&default));
+
     let invalid =
         |why: String| UsageError(format!("cannot use the stream key {}: {why}", path.display())).into();
+
     match muniment_io::read_small(&path, KEY_BYTES) {
         Ok(key) if key.len() == KEY_BYTES => Ok(Some(key)),
         Ok(key) => Err(invalid(format!("it has {} bytes instead of {KEY_BYTES}", key.len()))),

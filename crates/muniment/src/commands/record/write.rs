@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::path::Path;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use muniment_client::{Client, Prepared};
 use muniment_core::RequestId;
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
@@ -171,9 +171,10 @@ fn warn_of_clock_skew(renewed: RequestId) -> std::io::Result<()> {
     if renewed.time().0.abs_diff(now().0) <= REQUEST_ID_WINDOW_MS {
         return Ok(());
     }
-    let (own, ledger) = (utc(now()), utc(renewed.time()));
     console::note(format_args!(
-        "this machine's time is {own}, but the ledger's is {ledger}: correct the clock"
+        "this machine's time is {}, but the ledger's is {}: correct the clock",
+        utc(now()),
+        utc(renewed.time())
     ))
 }
 
@@ -181,6 +182,7 @@ fn warn_of_clock_skew(renewed: RequestId) -> std::io::Result<()> {
 pub(in crate::commands) fn read(path: &Path) -> anyhow::Result<String> {
     let name = path.display();
     let invalid = |error: std::io::Error| UsageError(format!("read {name}: {error}"));
+
     let mut text = String::new();
     let read = if path == Path::new("-") {
         std::io::stdin().take(INPUT_BYTES_MAX + 1).read_to_string(&mut text)
@@ -188,10 +190,9 @@ pub(in crate::commands) fn read(path: &Path) -> anyhow::Result<String> {
         let file = std::fs::File::open(path).map_err(invalid)?;
         file.take(INPUT_BYTES_MAX + 1).read_to_string(&mut text)
     };
+
     if u64::try_from(read.map_err(invalid)?).is_ok_and(|bytes| bytes > INPUT_BYTES_MAX) {
-        return Err(
-            UsageError(format!("{name} is too large for a record: over {INPUT_BYTES_MAX} bytes")).into()
-        );
+        bail!(UsageError(format!("{name} is too large for a record: over {INPUT_BYTES_MAX} bytes")));
     }
     Ok(text.trim_start_matches('\u{feff}').to_owned())
 }

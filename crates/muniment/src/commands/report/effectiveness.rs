@@ -17,7 +17,6 @@ use crate::commands::{sheet, stale};
 use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
 
-/// Arguments of `muniment report effectiveness`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
     /// The first period, such as 2026-10..2026-11 for October. A record counts where its stated time begins.
@@ -75,6 +74,7 @@ pub(super) async fn run(
         )?,
         (output, None) => sheet::print(&report.table(output == RowsFormat::Csv), output)?,
     }
+
     console::note(format_args!("question: records {before}, against those {after}"))?;
     report.summary().iter().try_for_each(console::note)?;
     Ok(Exit::Ok)

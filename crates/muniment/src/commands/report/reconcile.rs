@@ -18,7 +18,6 @@ use crate::commands::{sheet, stale};
 use crate::exit::Exit;
 use crate::time_input::{first_time, last_time};
 
-/// Arguments of `muniment report reconcile`.
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {
     /// Select exchanges with a report that began at or after TIME, such as 2026-12 or
@@ -100,12 +99,15 @@ pub(super) async fn run(
             )?;
         }
         (output @ RowsFormat::Csv, None) => {
-            sheet::print_each(Line::CSV_COLUMNS, |visit| report.each(|it| visit(it.csv_cells())), output)?
+            sheet::print_each(Line::CSV_COLUMNS, |visit| report.each(|line| visit(line.csv_cells())), output)?
         }
-        (output, None) => {
-            sheet::print_each(Line::TABLE_COLUMNS, |visit| report.each(|it| visit(it.table_cells())), output)?
-        }
+        (output, None) => sheet::print_each(
+            Line::TABLE_COLUMNS,
+            |visit| report.each(|line| visit(line.table_cells())),
+            output,
+        )?,
     }
+
     console::note(format_args!("question: exchanges that began {}", period_in_words(&period)))?;
     report.summary().iter().try_for_each(console::note)?;
     Ok(Exit::Ok)

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_findings_cache::{Follower, Progress, Round};
@@ -168,7 +168,7 @@ async fn on_own_thread<T: Send + 'static>(
         let until_dropped = async {
             tokio::select! {
                 biased;
-                () = sender.closed() => anyhow::bail!("the follower was stopped"),
+                () = sender.closed() => bail!("the follower was stopped"),
                 outcome = work => outcome,
             }
         };

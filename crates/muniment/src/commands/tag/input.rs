@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::Args;
 use muniment_client::tag::Person;
 use muniment_io::{UsageError, console};
@@ -26,7 +26,7 @@ impl Input {
     pub(super) fn persons(&self) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Person>>> {
         if !self.misplaced.is_empty() {
             let what = "unexpected argument: identifiers are read from stdin, and `--help` lists the rest";
-            return Err(UsageError(what.to_owned()).into());
+            bail!(UsageError(what.to_owned()));
         }
         if io::stdin().is_terminal() {
             console::note("type SCHEME:VALUE and Enter, and end with Ctrl-D")?;
@@ -47,6 +47,7 @@ impl Input {
 fn read_line(number: u64, is_exact: bool) -> anyhow::Result<Option<Person>> {
     let mut line = Vec::new();
     io::stdin().lock().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line).context("read stdin")?;
+
     let person = match str::from_utf8(&line) {
         Ok("") => return Ok(None),
         _ if line.len() > LINE_BYTES_MAX => Err("too long; give one identifier on each line".to_owned()),

@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, bail};
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::LeafIndex;
@@ -24,7 +24,6 @@ use crate::commands::submission::{Origin, Submission};
 use crate::exit::Exit;
 use crate::secret;
 
-/// Arguments of `muniment tag keys`.
 #[derive(Debug, Args)]
 pub(crate) struct KeysArguments {
     /// The bureau's tag key directory.
@@ -38,7 +37,6 @@ pub(crate) struct KeysArguments {
     until: Option<Year>,
 }
 
-/// Arguments of `muniment tag replace`.
 #[derive(Debug, Args)]
 pub(crate) struct ReplaceArguments {
     /// The bureau's tag key directory.
@@ -49,7 +47,6 @@ pub(crate) struct ReplaceArguments {
     from: Option<Year>,
 }
 
-/// Arguments of `muniment tag destroy`.
 #[derive(Debug, Args)]
 pub(crate) struct DestroyArguments {
     /// The bureau's tag key directory.
@@ -73,25 +70,29 @@ pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Resu
     } else {
         load_own(client, dir)?
     };
+
     let until = until.or_else(|| Year::of(now())?.next());
     if *from > until {
-        return Err(
-            UsageError("--from must not be after --until, which is next year by default".to_owned()).into()
-        );
+        bail!(UsageError("--from must not be after --until, which is next year by default".to_owned()));
     }
-    let (first, last) = (keys.years().chain(*from).min(), keys.years().chain(until).max());
+
+    let first = keys.years().chain(*from).min();
+    let last = keys.years().chain(until).max();
     let years = std::iter::successors(first, |year| year.next()).take_while(|year| Some(*year) <= last);
     let years: Vec<Year> = years.collect();
     if years.len() > YEARS_MAX {
         return Err(unusable(dir, &format!("a directory has at most {YEARS_MAX} years; choose fewer")).into());
     }
-    let added: Vec<Year> = years.iter().copied().filter(|year| keys.years().all(|it| it != *year)).collect();
+    let added: Vec<Year> =
+        years.iter().copied().filter(|year| keys.years().all(|known| known != *year)).collect();
+
     if is_new {
         start(dir, &years)?;
     }
     for year in &added {
         tag_keys::add(dir, &mut keys, *year, &TagKey::new(secret::random()?))?;
     }
+
     if tag_keys::adopt(dir, &mut keys)? || !added.is_empty() {
         write_index(dir, &keys)?;
         console::note(format_args!("back up {}: without it, its tags find nobody", dir.display()))?;
@@ -101,11 +102,14 @@ pub(super) fn create(client: &Client, arguments: &KeysArguments) -> anyhow::Resu
 
 /// Records the new keys before the index lists them, so that no record has a tag that searches could miss unawares.
 pub(super) async fn replace(client: &Client, arguments: &ReplaceArguments) -> anyhow::Result<Exit> {
-    let (dir, from) = (&arguments.dir, arguments.from.or_else(|| Year::of(now())));
+    let dir = &arguments.dir;
+    let from = arguments.from.or_else(|| Year::of(now()));
     let mut keys = load_own(client, dir)?;
     tag_keys::adopt(dir, &mut keys)?;
+
     let years: Vec<Year> =
         keys.years().filter(|year| Some(*year) >= from && !keys.is_destroyed(*year)).collect();
+
     if years.is_empty() {
         return Err(
             unusable(dir, &"it has no key from that year on; add some with `muniment tag keys`").into()
@@ -148,7 +152,9 @@ fn write_index(dir: &Path, keys: &TagKeys) -> anyhow::Result<()> {
 /// Creates the directory. If it has some keys but no index, nothing says whether the others were destroyed.
 fn start(dir: &Path, years: &[Year]) -> anyhow::Result<()> {
     DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(|error| unusable(dir, &error))?;
-    let has_keys = fs::read_dir(dir)?.flatten().any(|it| it.path().extension().is_some_and(|it| it == "key"));
+
+    let is_key = |entry: fs::DirEntry| entry.path().extension().is_some_and(|extension| extension == "key");
+    let has_keys = fs::read_dir(dir)?.flatten().any(is_key);
     if has_keys && !years.iter().all(|year| key_file(dir, *year).exists()) {
         let what = "it has key files but no index; restore the index from a backup, or give --from and --until \
                     the years that have files";
@@ -178,27 +184,27 @@ fn list(dir: &Path, keys: &TagKeys, (changed, how): (&[Year], &str)) -> anyhow::
 
 /// Deletes the key before it records that, so that the record is never false. It can be run again.
 pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> anyhow::Result<Exit> {
-    let (dir, year) = (&arguments.dir, arguments.year);
+    let DestroyArguments { ref dir, year } = *arguments;
     let mut keys = load_own(client, dir)?;
     if keys.years().all(|listed| listed != year) {
         return Err(unusable(dir, &format!("it has no key for {year}; check the year")).into());
     }
     if now() < year.end() {
-        return Err(UsageError(format!(
-            "{year} is not over, and its records need the key; name a past year"
-        ))
-        .into());
+        bail!(UsageError(format!("{year} is not over, and its records need the key; name a past year")));
     }
+
     let history = KeyHistory::read(&stale::ledger(client, Proof::OwnBureau), keys.bureau()).await?;
     keys.destroy(year);
     // A crash after this flush leaves a key file that no reader uses, and that the next run deletes.
     tag_keys::write_index(dir, &keys)?;
+
     for file in (0..KEYS_PER_YEAR_MAX).map(|position| key_file_at(dir, year, position)) {
         match fs::remove_file(&file).and_then(|()| File::open(dir)?.sync_all()) {
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             removed => removed.with_context(|| format!("delete {}", file.display()))?,
         }
     }
+
     let leaf = match history.destroyed.get(&year) {
         Some(leaf) => Some(*leaf),
         None => {
@@ -206,6 +212,7 @@ pub(super) async fn destroy(client: &Client, arguments: &DestroyArguments) -> an
             recorded.context("the key is deleted; run this again to record that")?
         }
     };
+
     let leaf = leaf.map(|leaf| format!(", as leaf {leaf} records")).unwrap_or_default();
     console::result(format_args!("the key for {year} is destroyed{leaf}"))?;
     console::note(format_args!(

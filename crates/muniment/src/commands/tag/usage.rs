@@ -21,7 +21,6 @@ use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::{Rows, print_sorted};
 
-/// Arguments of `muniment tag usage`.
 #[derive(Debug, Args)]
 pub(crate) struct UsageArguments {
     /// The tag key directory of the context's bureau.
@@ -86,6 +85,7 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     let ledger = stale::ledger(client, Proof::OwnBureau);
     let Usage { uses, not_covered: gaps, may_lack_decisions, extent, bureaus } =
         Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
+
     if arguments.output == OutputFormat::Json {
         print_sorted(&UsageJson {
             bureau: keys.bureau().0,
@@ -98,10 +98,13 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
         })?;
         return Ok(Exit::Ok);
     }
+
     let mut rows = Rows::new(&["leaf", "time", "used_by", "source", "what", "purpose", "outcome", "remarks"]);
     uses.iter().for_each(|used| rows.push(cells(used, keys.bureau(), &bureaus), ()));
     rows.print(RowsFormat::Table)?;
-    let (count, plural) = (uses.len(), if uses.len() == 1 { "" } else { "s" });
+
+    let count = uses.len();
+    let plural = if count == 1 { "" } else { "s" };
     console::result(format_args!("\n{count} use{plural} known to bureau {}, {extent}", keys.bureau()))?;
     console::result("Not covered:")?;
     gaps.iter().try_for_each(|(_, text)| console::result(format_args!("- {text}")))?;

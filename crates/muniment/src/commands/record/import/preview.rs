@@ -74,6 +74,7 @@ fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Ex
     let mut good = 0;
     let mut bad = 0;
     let mut counts = Counts::default();
+
     for file in files {
         let mut rows = match Rows::open(file, mapping, import.clone()) {
             Ok(rows) => rows.growing(!complete).without_formers(),
@@ -83,6 +84,7 @@ fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Ex
                 continue;
             }
         };
+
         while let Some(row) = rows.next() {
             if let Some(licences) = &mut licences {
                 licences.add(file, &rows, &row)?;
@@ -113,6 +115,7 @@ fn preview(job: &Job, mut licences: Option<LicencePreview>) -> anyhow::Result<Ex
                 }
             }
         }
+
         counts.add_file(&rows);
         rows.warnings().iter().try_for_each(console::note)?;
         if let Some(what) = no_rows_message(file, &rows) {

@@ -38,12 +38,14 @@ impl Observer for Bar {
             Progress::Writing { rows, .. } => (rows, "writing {wide_bar} {pos} of {len} rows, {eta} left"),
             Progress::Verifying(records) => (records, "verifying the import: {pos} records"),
         };
+
         let phase = discriminant(&progress);
         if self.phase.lock().replace(phase) != Some(phase) {
             self.bar.reset();
             self.bar.set_style(ProgressStyle::with_template(template).expect("a valid template"));
             self.bar.enable_steady_tick(Duration::from_millis(200));
         }
+
         if let Progress::Importing { total, rows, .. } = progress {
             let per_second = u128::from(rows) * 1_000 / self.bar.elapsed().as_millis().max(1);
             self.bar.set_length(total);
