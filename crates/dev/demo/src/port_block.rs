@@ -15,7 +15,6 @@ pub struct PortBlock {
     unused: Range<u16>,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "each fails if nothing is free")]
 impl PortBlock {
     /// Reserves the first free block, until it is dropped.
     pub fn reserve() -> anyhow::Result<Self> {

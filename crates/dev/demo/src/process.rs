@@ -19,7 +19,6 @@ pub struct Process {
     pub stdin: Option<ChildStdin>,
 }
 
-#[expect(clippy::missing_errors_doc, reason = "each fails if what it describes does not happen")]
 impl Process {
     /// Starts a process.
     pub fn spawn(command: &mut Command) -> anyhow::Result<Self> {

@@ -24,9 +24,10 @@ const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX);
 /// A store sums up hours for this period, and whole days for the other.
 const HOURS: Range<UnixMillis> = UnixMillis(THEN)..UnixMillis(THEN + DAY / 2);
 
+type Read = fn(&WithStore<Caller<'_>>) -> anyhow::Result<Value>;
+
 /// Each gives a result without its basis, which says where it comes from. It also formats that for people.
-const READS: [fn(&WithStore<Caller<'_>>) -> anyhow::Result<Value>; 7] =
-    [findings, reconciliation, effectiveness, inbox, cases, review, waiting];
+const READS: [Read; 7] = [findings, reconciliation, effectiveness, inbox, cases, review, waiting];
 
 /// A ledger, and the results of reading it directly.
 pub(crate) struct Results {
