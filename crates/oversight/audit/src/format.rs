@@ -1,4 +1,6 @@
 //! The content of the state's file: a title line, a line of JSON, a state dump, and the SHA-256 of all that.
+//!
+//! A dump omits a member list or rules version that has been decided but has not begun, so the JSON holds them.
 
 #[cfg(test)]
 mod tests;

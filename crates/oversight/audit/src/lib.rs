@@ -3,7 +3,8 @@
 //! The leaves come in order, from the [`network`] or from a stopped node's [`directory`]. Each is added to a Merkle
 //! tree, whose roots are compared with the cosigned checkpoints, and is judged again by the members' state machine.
 //! A verdict may depend on any earlier leaf. So the first leaf that cannot be judged, such as a withheld one, ends the
-//! judging, and only the hashing goes on.
+//! judging, and only the hashing goes on. An audit never starts from a member's snapshot, because the members' state is
+//! what it checks.
 //!
 //! Owns: that replay, its [`Report`], and the state with which a later run continues: its directory, its lock and the
 //! [`format`](mod@format) of its file.
