@@ -164,9 +164,6 @@ impl Server {
     }
 
     /// Serves until `stop`, and then lets the calls that are under way finish.
-    ///
-    /// # Errors
-    /// If the listener fails.
     pub async fn serve(self, stop: impl Future<Output = ()> + Send + 'static) -> std::io::Result<()> {
         let stop = stop.shared();
         tokio::select! {

@@ -28,9 +28,6 @@ pub struct Local {
 
 impl Local {
     /// The explorer, which only reads. Port 0 is any free port.
-    ///
-    /// # Errors
-    /// If the port is taken.
     pub async fn explorer(api: Api, port: u16) -> Result<Self, Error> {
         Self::bind(api.routes()?, port).await
     }
@@ -61,9 +58,6 @@ impl Local {
     }
 
     /// Serves until it is dropped.
-    ///
-    /// # Errors
-    /// If the listener fails.
     pub async fn serve(self) -> std::io::Result<()> {
         axum::serve(self.listener, self.routes).await
     }

@@ -166,9 +166,9 @@ pub(crate) async fn views(State(api): Shared, body: Bytes) -> Result<Response, F
         .try_collect()
         .await?;
     let since = records.iter().map(|it| it.stub.accepted_at).min().unwrap_or_else(now);
-    let mut reader = Evaluator::open(&ledger, since).await?;
-    let views = reader.views(&records).await?;
-    respond(&json!({"views": views.iter().map(|view| view.to_json(&reader.bureaus)).collect::<Value>()}))
+    let mut evaluator = Evaluator::open(&ledger, since).await?;
+    let views = evaluator.views(&records).await?;
+    respond(&json!({"views": views.iter().map(|view| view.to_json(&evaluator.bureaus)).collect::<Value>()}))
 }
 
 /// The exact names that stand for a bureau as provider or consumer.
@@ -198,13 +198,13 @@ pub(crate) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result
 
     // A search still works under rules that are too new to recompute the owners of names.
     let unproven = api.ledger(true);
-    let mut reader = match Box::pin(Evaluator::open(&ledger, since)).await {
+    let mut evaluator = match Box::pin(Evaluator::open(&ledger, since)).await {
         Err(muniment_reader::Error::NewerRules(..)) => Box::pin(Evaluator::open(&unproven, since)).await?,
         opened => opened?,
     };
 
-    let gained = reader.corrected_matches(&questions).await?;
-    let lost = reader.corrected_away(&questions, request.leaves.into_iter().map(LeafIndex)).await?;
+    let gained = evaluator.corrected_matches(&questions).await?;
+    let lost = evaluator.corrected_away(&questions, request.leaves.into_iter().map(LeafIndex)).await?;
 
     let gained: Value = gained.iter().map(|record| record.leaf.0).collect();
     let lost: Value = lost.iter().map(|leaf| leaf.0).collect();

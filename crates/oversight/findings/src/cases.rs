@@ -95,9 +95,6 @@ impl Evaluator<'_> {
     }
 
     /// Some cases. A closing is in doubt if its supervisor is a party to any of the records.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn judged_cases(&mut self, is_wanted: impl Fn(&Case) -> bool) -> Result<Vec<Case>> {
         let cases: Vec<Case> = self.cases().filter(|it| is_wanted(it)).cloned().collect();
         let closed = cases.iter().filter(|it| it.closing.is_some()).flat_map(|it| it.leaves.iter().copied());
@@ -113,9 +110,6 @@ impl Evaluator<'_> {
     }
 
     /// The findings in a case's records that concern the accused.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn findings_of_case(&mut self, case: &Case) -> Result<Vec<Finding>, RequestError> {
         let records = self.records_of_case(case.leaf).await?;
         let found = Findings::of_records(

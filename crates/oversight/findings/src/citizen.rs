@@ -90,8 +90,8 @@ impl Usage {
         let history = KeyHistory::read(source, keys.bureau()).await?;
         history.check_current(keys)?;
 
-        let mut reader = Evaluator::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
-        let mut search = Search::new(&mut reader, keys.bureau());
+        let mut evaluator = Evaluator::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
+        let mut search = Search::new(&mut evaluator, keys.bureau());
         let corrected = Box::pin(search.uses(tags)).await?;
         let not_covered = gaps(keys, &history.destroyed, &search);
         // A retry still has the values that were corrected in the first report, and so must not count.
@@ -106,7 +106,7 @@ impl Usage {
         };
         let corrected = without_repeats(corrected.values().filter(is_kept));
         let stated: Vec<_> = corrected.iter().map(|it| search.stated[&it.leaf].clone()).collect();
-        let views = reader.views(&stated).await?;
+        let views = evaluator.views(&stated).await?;
         let uses = stated.into_iter().zip(corrected).zip(views).filter_map(|((record, corrected), view)| {
             Some(Use { stated: Values::of(&record)?, current: Values::of(corrected)?, record, view })
         });
@@ -114,7 +114,7 @@ impl Usage {
         uses.sort_by_key(|it| it.current.from_ms);
 
         let may_be_decided = |used: &Use| {
-            reader.context.follow_up.last_withheld_closing > Some(used.record.leaf)
+            evaluator.context.follow_up.last_withheld_closing > Some(used.record.leaf)
                 || used.view.findings.iter().any(Finding::is_uncertain)
         };
         let may_lack_decisions = uses.iter().any(may_be_decided);
@@ -123,8 +123,8 @@ impl Usage {
             uses,
             not_covered,
             may_lack_decisions,
-            extent: reader.basis.extent,
-            bureaus: reader.bureaus,
+            extent: evaluator.basis.extent,
+            bureaus: evaluator.bureaus,
         })
     }
 }

@@ -47,8 +47,10 @@ use crate::view::View;
 
 /// Everything besides a record itself on which its findings depend.
 pub struct Context {
+    /// Who owned each name, and when.
     pub owners: Owners,
     pub(crate) corrections: Corrections,
+    /// The replies and cases.
     pub follow_up: FollowUp,
     pub(crate) grants: Grants,
     pub(crate) licences: Licences,
@@ -65,6 +67,7 @@ pub struct Context {
 }
 
 impl Context {
+    /// A context in which no grant, licence or recount has been read yet.
     pub fn new(owners: Owners, corrections: Corrections, follow_up: FollowUp) -> Self {
         Self {
             owners,

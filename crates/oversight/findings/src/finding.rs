@@ -116,7 +116,7 @@ pub struct Finding {
 /// Whose records show a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum ShownBy {
+pub(crate) enum ShownBy {
     /// Both sides'.
     Both,
     /// The concerned bureau's.
@@ -276,7 +276,7 @@ impl Finding {
 
     /// Whose records show it.
     #[must_use]
-    pub fn shown_by(&self) -> ShownBy {
+    pub(crate) fn shown_by(&self) -> ShownBy {
         if self.is_shown_by_both {
             ShownBy::Both
         } else if self.is_in_own_record() {

@@ -1,15 +1,56 @@
 //! Decides what a record means, and whom it concerns (`docs/findings.md`).
 //!
 //! Owns: a record's [`View`], with its voice, corrections, [`Finding`]s, replies and cases; the pairing of
-//! exchanges; the reports, the access review and a citizen's list. Programs only print these results. A
-//! [`Evaluator`] feeds the records of a [`Source`](muniment_reader::Source) to a core that has no network and no clock. `muniment-findings-cache`
-//! keeps that core's results on disk.
+//! exchanges; the reports, the access review and a citizen's list. Programs only print these results. An
+//! [`Evaluator`] feeds the records of a [`Source`](muniment_reader::Source) to a core that has no network and
+//! no clock. `muniment-findings-cache` keeps that core's results on disk.
 //!
 //! Guarantees: only a bureau's acceptance or a supervisor's decision establishes a misuse. A finding names its
 //! source, and the bureau concerned can read it. No later record makes a finding about a use vanish: it is
 //! cleared, with the reason. What cannot be read or rechecked is said.
 //!
 //! Must never: rank bureaus, sum claims by accused, write to a ledger, or print.
+//!
+//! Findings are computed by the client, from proven records. No member's word therefore decides one, and
+//! released verifiers need no new record kind, flag or index term.
+//!
+//! # States and rechecks
+//!
+//! - One table, in `finding/state.rs`, gives a finding its state. The grantor's later records can clear it,
+//!   but never establish it.
+//! - Provider and consumer both report an exchange, and a decision about either report applies to both. The view
+//!   of a single record therefore looks up the other reports with its exchange ID. It pairs them in the same way
+//!   as a report for a period does, so that both show the same state (`read/paired.rs`).
+//! - A use is not compared with each of its consumer's grants. An index (`records/grant_index.rs` in `muniment-core`)
+//!   skips those that lack its data set, purpose, items or time. Imports choose their citations with the same index.
+//! - The owner of a name decides whose report counts and who owes one. So the client recomputes the owners by
+//!   replaying the governance records, instead of asking a member.
+//! - A *recheck* judges a record again, for example after a correction. It runs the rules' own code on the one
+//!   grant or licence concerned.
+//! - There is one exception to the use of proven records. If a licence's records are withheld or confidential,
+//!   the client asks a member with `CheckAccess`. That response is not signed, so it can only clear a finding
+//!   (`licences/checks.rs`).
+//! - A bureau must be able to read a finding in order to answer it. So if a finding comes from another bureau's
+//!   corrected record, it is checked again with only what the bureau concerned can read.
+//!
+//! # Retries
+//!
+//! A retry of a report must not count as a second misuse, and a correction or a reply that names it normally
+//! applies to the first report. [`muniment_reader`] describes how retries are recognised. Those without flag
+//! S04 cost a call each, so they are sought only where the result can matter: for periods, packages, replies
+//! and cases, and for flagged uses and quotas from before rules version 4.
+//!
+//! # Periods
+//!
+//! - The client asks for a period in whole UTC days. The secondary index serves such questions, and any bureau
+//!   may ask them.
+//! - A record's result does not depend on the period that was asked for. The follower (`muniment-findings-cache`)
+//!   can therefore store each day's results, and use them for any period. Members do not store results, because every
+//!   fix to the computation would then need all members to be upgraded.
+//! - Without a store, the watcher remembers when the oldest unanswered finding was recorded, and reads from
+//!   there.
+//! - Some records cannot be judged until their grant has been read, their quota recounted or their exchange
+//!   paired. They wait in temporary files, which bounds the memory that a period needs.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 
@@ -46,7 +87,7 @@ pub use cases::AwaitingCase;
 pub use error::{Refusal, RequestError};
 pub use exchanges::{By, Line};
 pub use figures::{Audience, Figures, Section, Table, is_counted};
-pub use finding::{Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, ShownBy, State};
+pub use finding::{Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, State};
 pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Replied, Reply};
 pub use known::Known;
 pub use read::Evaluator;

@@ -20,18 +20,22 @@ use crate::follow_up::{CaseState, Doubt};
 /// No count or length comes near this. Sums and percentages of such numbers do not overflow.
 const COUNT_MAX: u64 = 1 << 40;
 
+/// A value that a store can keep.
 pub trait Packed: Sized {
+    /// Appends the value to `bytes`.
     fn pack(&self, bytes: &mut Vec<u8>);
 
     /// Takes a value from the front of `bytes`. Every value has at least one byte, which bounds a list's length.
     fn unpack(bytes: &mut &[u8]) -> Option<Self>;
 
+    /// The value's bytes.
     fn to_packed(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
         self.pack(&mut bytes);
         bytes
     }
 
+    /// `None` unless `bytes` are exactly one value.
     fn from_packed(mut bytes: &[u8]) -> Option<Self> {
         Self::unpack(&mut bytes).filter(|_| bytes.is_empty())
     }

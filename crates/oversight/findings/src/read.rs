@@ -115,7 +115,7 @@ impl<'a> Evaluator<'a> {
         follow_up.place(&submitters);
         read_dismissals(source, &mut follow_up).await?;
 
-        let mut reader = Self {
+        let mut evaluator = Self {
             source,
             known: None,
             bureaus,
@@ -126,15 +126,12 @@ impl<'a> Evaluator<'a> {
             paired: Paired::default(),
             compared: BTreeSet::new(),
         };
-        Box::pin(reader.link_flagged_retries()).await?;
-        Ok(reader)
+        Box::pin(evaluator.link_flagged_retries()).await?;
+        Ok(evaluator)
     }
 
     /// Reads what the views of some records need. `records` must call its argument with each of them, each
     /// time that it is called.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn prepare(&mut self, records: impl Fn(Visit<'_>) -> Result<()>) -> Result<()> {
         Box::pin(self.read_unflagged_retries(&records)).await?;
 
@@ -187,18 +184,12 @@ impl<'a> Evaluator<'a> {
     }
 
     /// The views of some records.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn views(&mut self, records: &[LedgerRecord]) -> Result<Vec<View>> {
         Box::pin(self.prepare_paired(|visit| records.iter().try_for_each(visit))).await?;
         Ok(records.iter().map(|found| self.view(found)).collect())
     }
 
     /// The views of those among some leaves that may have replies or cases. Each comes with its submitter.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn followed_up(&mut self, leaves: &BTreeMap<LeafIndex, BureauNumber>) -> Result<Vec<View>> {
         let wanted = leaves
             .iter()

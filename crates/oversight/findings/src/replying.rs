@@ -52,27 +52,27 @@ type Group = (FindingType, u32, Option<u32>);
 type Groups = BTreeMap<Group, BTreeSet<LeafIndex>>;
 
 impl Replying {
-    /// The replies to some cases, and to the findings in some records. The reader must cover all time.
+    /// The replies to some cases, and to the findings in some records. The evaluator must cover all time.
     ///
     /// # Errors
     /// If one of them does not concern the bureau, or a call fails.
     pub async fn to_leaves(
         &self,
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         leaves: &BTreeSet<LeafIndex>,
         selection: &Selection,
     ) -> Result<Vec<Draft>, RequestError> {
         let (cases, leaves): (Vec<LeafIndex>, Vec<_>) =
-            leaves.iter().partition(|it| reader.case(**it).is_ok());
-        let (mut drafts, records) = (Vec::new(), reader.get_all(leaves).await?);
+            leaves.iter().partition(|it| evaluator.case(**it).is_ok());
+        let (mut drafts, records) = (Vec::new(), evaluator.get_all(leaves).await?);
         for case in cases {
-            drafts.extend(Box::pin(self.to_case(reader, case, selection)).await?);
+            drafts.extend(Box::pin(self.to_case(evaluator, case, selection)).await?);
         }
 
         let selection = Selection { bureau: Some(self.bureau), ..selection.clone() };
         let mut types: BTreeMap<LeafIndex, BTreeMap<FindingType, Finding>> =
             records.iter().map(|found| (found.leaf, BTreeMap::new())).collect();
-        for Entry { finding, .. } in Findings::of_records(reader, &records, &selection).await? {
+        for Entry { finding, .. } in Findings::of_records(evaluator, &records, &selection).await? {
             types.entry(LeafIndex(finding.leaf)).or_default().insert(finding.kind(), finding);
         }
 
@@ -80,7 +80,7 @@ impl Replying {
             if found.len() > 1 && selection.types.is_empty() {
                 found.remove(&FindingType::Form);
             }
-            self.check_types(reader, *leaf, found, &selection)?;
+            self.check_types(evaluator, *leaf, found, &selection)?;
         }
 
         let mut groups = Groups::new();
@@ -90,15 +90,15 @@ impl Replying {
             // Without their acceptance, changed reports may be two findings. So a retraction answers both.
             let may_part = self.retract && finding.is_about_use() && finding.changed_by().is_some();
             let other_half = match finding.other_leaf.filter(|_| may_part && self.answer != Answer::Accept) {
-                Some(leaf) => Some(reader.source.get(LeafIndex(leaf)).await?),
-                None => self.accepted_other_half(reader, finding).await?,
+                Some(leaf) => Some(evaluator.source.get(LeafIndex(leaf)).await?),
+                None => self.accepted_other_half(evaluator, finding).await?,
             };
             if let Some(half) = other_half.filter(|half| !types.contains_key(&half.leaf)) {
                 groups.entry((finding.kind(), half.stub.submitter.0, None)).or_default().insert(half.leaf);
             }
         }
 
-        drafts.extend(self.drafts(reader, groups).await?);
+        drafts.extend(self.drafts(evaluator, groups).await?);
         self.if_seen(drafts)
     }
 
@@ -106,18 +106,18 @@ impl Replying {
     /// finding, but only a reply to the accepted report takes the acceptance back.
     async fn accepted_other_half(
         &self,
-        reader: &Evaluator<'_>,
+        evaluator: &Evaluator<'_>,
         finding: &Finding,
     ) -> Result<Option<LedgerRecord>> {
         let may_contradict = self.answer != Answer::Accept && finding.is_about_use();
         let Some(leaf) = finding.other_leaf.filter(|_| may_contradict) else { return Ok(None) };
 
-        let half = reader.source.get(LeafIndex(leaf)).await?;
-        let acceptances = self.acceptances(reader, &half, finding.kind(), None);
+        let half = evaluator.source.get(LeafIndex(leaf)).await?;
+        let acceptances = self.acceptances(evaluator, &half, finding.kind(), None);
         let Some(acceptance) = acceptances.last() else { return Ok(None) };
 
-        let named = reader.source.get(LeafIndex(finding.leaf)).await?;
-        let is_corrected_since = reader.context.open_corrections(&named).last() > Some(&acceptance.leaf);
+        let named = evaluator.source.get(LeafIndex(finding.leaf)).await?;
+        let is_corrected_since = evaluator.context.open_corrections(&named).last() > Some(&acceptance.leaf);
         let only_disputes_change = is_corrected_since && !self.retract;
         Ok((!only_disputes_change).then_some(half))
     }
@@ -132,13 +132,13 @@ impl Replying {
 
     fn check_types(
         &self,
-        reader: &Evaluator<'_>,
+        evaluator: &Evaluator<'_>,
         leaf: LeafIndex,
         found: &BTreeMap<FindingType, Finding>,
         selection: &Selection,
     ) -> Result<(), Refusal> {
         let (name, types) =
-            (reader.bureaus.label(self.bureau.0), Vec::from_iter(found.keys().map(|it| it.label())));
+            (evaluator.bureaus.label(self.bureau.0), Vec::from_iter(found.keys().map(|it| it.label())));
         let such = if selection.types.is_empty() && selection.claimant.is_none() { "" } else { "such " };
         match types.len() {
             0 => Err(Refusal::new(
@@ -164,13 +164,13 @@ impl Replying {
     /// The reply to a case. A retraction of its records gets replies of its own, which the claimant can read.
     async fn to_case(
         &self,
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         leaf: LeafIndex,
         selection: &Selection,
     ) -> Result<Vec<Draft>, RequestError> {
-        let case = reader.case(leaf)?.clone();
+        let case = evaluator.case(leaf)?.clone();
         let Some(kind) = case.ground.as_ref().filter(|it| it.bureau == self.bureau).map(|it| it.kind) else {
-            let name = reader.bureaus.label(self.bureau.0);
+            let name = evaluator.bureaus.label(self.bureau.0);
             let what = format!(
                 "case {leaf} is not against {name}, and only the accused can reply: see `muniment case list`"
             );
@@ -187,20 +187,21 @@ impl Replying {
         }
         let (mut references, mut accepted) = (BTreeSet::new(), Vec::new());
         let mut corrected = BTreeMap::new();
-        for found in reader.records_of_case(leaf).await? {
-            corrected.extend(reader.corrected_by_other(&found));
-            references.extend(self.references(reader, &found, kind, Some(leaf))?);
-            let standing = self.acceptances(reader, &found, kind, None);
+        for found in evaluator.records_of_case(leaf).await? {
+            corrected.extend(evaluator.corrected_by_other(&found));
+            references.extend(self.references(evaluator, &found, kind, Some(leaf))?);
+            let standing = self.acceptances(evaluator, &found, kind, None);
             let is_other = standing.iter().any(|it| !it.is_replaced_by(found.leaf, &[], Some(leaf)));
             accepted.extend(Some(found.leaf).filter(|_| is_other && self.answer != Answer::Accept));
         }
 
         if self.answer != Answer::Accept {
-            for finding in reader.findings_of_case(&case).await? {
+            for finding in evaluator.findings_of_case(&case).await? {
                 let is_outside_case =
                     finding.other_leaf.is_some_and(|half| !case.about.contains(&LeafIndex(half)));
                 if finding.kind() == kind && is_outside_case {
-                    accepted.extend(self.accepted_other_half(reader, &finding).await?.map(|half| half.leaf));
+                    accepted
+                        .extend(self.accepted_other_half(evaluator, &finding).await?.map(|half| half.leaf));
                 }
             }
         }
@@ -214,14 +215,11 @@ impl Replying {
             .collect())
     }
 
-    /// The replies to the selected findings that arose in a period and have none. The reader must cover all
+    /// The replies to the selected findings that arose in a period and have none. The evaluator must cover all
     /// time. A flood gets one reply, if that covers nothing else.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn to_unanswered(
         &self,
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
     ) -> Result<Vec<Draft>, RequestError> {
@@ -229,7 +227,7 @@ impl Replying {
         let mut period = accepted;
         let (mut groups, others) = loop {
             let (mut groups, mut others) = (Groups::new(), Groups::new());
-            Findings::of_acceptance(reader, period, &own).await?.each::<Error>(
+            Findings::of_acceptance(evaluator, period, &own).await?.each::<Error>(
                 |Entry { finding, .. }| {
                     let is_open_form = finding.kind() == FindingType::Form && finding.state() == State::Open;
                     let is_unanswered = finding.awaits_reply() || is_open_form;
@@ -257,7 +255,7 @@ impl Replying {
         let floods: Vec<_> = groups
             .extract_if(.., |group, leaves| self.is_flood(leaves) && covers_no_other(group, leaves))
             .collect();
-        let mut drafts = self.drafts(reader, groups).await?;
+        let mut drafts = self.drafts(evaluator, groups).await?;
         for ((kind, ..), leaves) in floods {
             let body =
                 leaves.last().map(|last| ReplyNote { is_for_all: true, ..self.note(kind) }.about(*last));
@@ -277,14 +275,14 @@ impl Replying {
     }
 
     /// Replies that name each record, and the corrections that they need.
-    async fn drafts(&self, reader: &Evaluator<'_>, groups: Groups) -> Result<Vec<Draft>, RequestError> {
+    async fn drafts(&self, evaluator: &Evaluator<'_>, groups: Groups) -> Result<Vec<Draft>, RequestError> {
         let (mut drafts, mut corrected) = (Vec::new(), BTreeMap::new());
 
         // A reply has the readers of its first record, so it names only records with the same ones.
         let mut by_readers = BTreeMap::<_, Vec<LedgerRecord>>::new();
         for (group, leaves) in groups {
-            for found in reader.get_all(leaves).await? {
-                let readers = (reader.context.party_owners(&found), found.stub.confidential);
+            for found in evaluator.get_all(leaves).await? {
+                let readers = (evaluator.context.party_owners(&found), found.stub.confidential);
                 by_readers.entry((group, readers)).or_default().push(found);
             }
         }
@@ -292,8 +290,10 @@ impl Replying {
         for (((kind, ..), _), records) in by_readers {
             let (mut named, mut references) = (Vec::new(), BTreeSet::new());
             for found in records {
-                let needed =
-                    checked(found.leaf, self.references(reader, &found, kind, None)?.into_iter().collect())?;
+                let needed = checked(
+                    found.leaf,
+                    self.references(evaluator, &found, kind, None)?.into_iter().collect(),
+                )?;
                 if !named.is_empty() && references.len() + needed.len() >= REPEATED_MAX {
                     drafts.push(self.draft(
                         kind,
@@ -303,7 +303,7 @@ impl Replying {
                 }
                 references.extend(needed.into_iter().chain(named.first().map(|_| found.leaf)));
                 named.push(found.leaf);
-                corrected.extend(reader.corrected_by_other(&found));
+                corrected.extend(evaluator.corrected_by_other(&found));
             }
             drafts.push(self.draft(kind, named, references));
         }
@@ -317,19 +317,19 @@ impl Replying {
     /// acceptance of an earlier version standing.
     fn references(
         &self,
-        reader: &Evaluator<'_>,
+        evaluator: &Evaluator<'_>,
         found: &LedgerRecord,
         kind: FindingType,
         through: Option<LeafIndex>,
     ) -> Result<Vec<LeafIndex>, Refusal> {
         if self.answer == Answer::Accept {
-            return Ok(reader.context.open_corrections(found));
+            return Ok(evaluator.context.open_corrections(found));
         }
-        let (leaf, standing) = (found.leaf, self.acceptances(reader, found, kind, through));
+        let (leaf, standing) = (found.leaf, self.acceptances(evaluator, found, kind, through));
         if self.retract || standing.is_empty() {
             return Ok(Vec::new());
         }
-        let last = Vec::from_iter(reader.context.open_corrections(found).pop());
+        let last = Vec::from_iter(evaluator.context.open_corrections(found).pop());
         match standing.iter().find(|it| it.is_replaced_by(leaf, &last, through)) {
             None => Ok(last),
             Some(it) => Err(Refusal::new(
@@ -347,12 +347,13 @@ impl Replying {
     /// The bureau's acceptances of a record that a reply could retract.
     fn acceptances(
         &self,
-        reader: &Evaluator<'_>,
+        evaluator: &Evaluator<'_>,
         found: &LedgerRecord,
         kind: FindingType,
         through: Option<LeafIndex>,
     ) -> Vec<Decision> {
-        let mut all = reader.context.follow_up.decisions(found.leaf, &reader.context.open_corrections(found));
+        let mut all =
+            evaluator.context.follow_up.decisions(found.leaf, &evaluator.context.open_corrections(found));
         all.retain(|it| {
             (it.bureau, it.kind, it.is_retracted) == (self.bureau.0, kind, false)
                 && it.is_replaced_by(found.leaf, &[], through)

@@ -16,15 +16,13 @@ use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
 
 pub use self::cases::Cases;
-pub use self::effectiveness::Tally;
-pub use self::effectiveness::{Effectiveness, TERMINALS};
+pub use self::effectiveness::{Effectiveness, TERMINALS, Tally};
 pub use self::findings::{
     Attention, Entry, Findings, Inbox, Lister, Selection, Shown, accepted_to_arise_in, shared_line,
 };
 pub(crate) use self::findings::{arose_in, earliest_claimed};
 pub use self::reconciliation::{ExchangeLister, Listed, Reconciliation};
-pub use self::review::{Review, ReviewOptions, Terms};
-pub use self::review::{USES, Uses};
+pub use self::review::{Review, ReviewOptions, Terms, USES, Uses};
 use crate::exchanges::{By, COUNTS, Status, Totals};
 use crate::figures::{Figures, Table};
 pub use crate::grants::each_grant;
@@ -72,6 +70,7 @@ struct Array<'a, K, M>(&'a RefCell<Spool<K, M>>, &'a Bureaus);
 
 /// An element of such an array.
 pub trait Element {
+    /// Its JSON, with the bureaus' names.
     fn json<'a>(&'a self, bureaus: &'a Bureaus) -> impl Serialize;
 }
 

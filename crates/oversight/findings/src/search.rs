@@ -45,9 +45,6 @@ pub fn depends_on_corrections(question: &Question) -> bool {
 impl Evaluator<'_> {
     /// Makes sure that the corrections of the records that were accepted at or after `since` are known. A record
     /// that claims a time in the future can match a question although it is older than [`corrected_since`].
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn cover_corrections(&mut self, since: UnixMillis) -> Result<()> {
         Box::pin(self.read_corrections_since(Some(since))).await
     }
@@ -55,9 +52,6 @@ impl Evaluator<'_> {
     /// Finds the records that match one of some questions only after correction, by their values or by the flags
     /// that those would get. Neither has an index, so it fetches the targets of the corrections that may matter.
     /// The records are in leaf order.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn corrected_matches(&mut self, questions: &[Question]) -> Result<Vec<LedgerRecord>> {
         let targets = self.corrected_targets(questions);
 
@@ -82,9 +76,6 @@ impl Evaluator<'_> {
     }
 
     /// Those leaves of an answer that match no question after correction. It fetches only the corrected ones.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn corrected_away(
         &self,
         questions: &[Question],

@@ -8,14 +8,18 @@ use muniment_core::LeafIndex;
 /// Whether counts are added or taken back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Sign {
+    /// They are added.
     Plus,
+    /// They are taken back.
     Minus,
 }
 
+/// Counts that can be added to others of their type, and taken back.
 pub trait Sum {
     /// Only what was added may be taken back. A least or greatest value stays.
     fn merge(&mut self, other: Self, sign: Sign);
 
+    /// Whether it counts nothing.
     fn is_zero(&self) -> bool;
 }
 

@@ -7,9 +7,12 @@ use crate::packed;
 /// A time in milliseconds, and a leaf.
 pub type Position = (u64, u64);
 
+/// The range of some positions. Both ends are included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Bounds {
+    /// The least.
     pub first: Position,
+    /// The greatest.
     pub last: Position,
 }
 
@@ -21,8 +24,10 @@ impl Bounds {
     }
 }
 
+/// What a list needs to know of like findings or exchanges without reading them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Summary {
+    /// How many there are.
     pub count: usize,
     /// By the time at which an item counts in a period.
     pub claimed: Bounds,
@@ -35,6 +40,7 @@ pub struct Summary {
 packed!(Summary { count, claimed, listed, oldest });
 
 impl Summary {
+    /// Of a single item, which has no age.
     pub const fn of_one(claimed: Position, listed: Position) -> Self {
         Self {
             count: 1,
@@ -44,6 +50,7 @@ impl Summary {
         }
     }
 
+    /// Of a single finding.
     pub fn of_finding(finding: &Finding) -> Self {
         let timed = Self::of_one((finding.occurred_ms, finding.leaf), (finding.accepted_ms, finding.leaf));
         Self { oldest: finding.age(), ..timed }

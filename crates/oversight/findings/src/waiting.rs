@@ -53,37 +53,37 @@ impl Waiting {
     }
 
     /// Reads the findings from the last read's `cursor`, or from 0, the recent ones, and all cases.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(source: &dyn Source, bureau: BureauNumber, cursor: UnixMillis) -> Result<Self> {
-        let mut reader = Evaluator::open(source, UnixMillis(0)).await?;
+        let mut evaluator = Evaluator::open(source, UnixMillis(0)).await?;
         // The ledger's clock decides what is new, not this machine's.
-        let latest = match reader.basis.end.and_then(|end| end.0.checked_sub(1)) {
+        let latest = match evaluator.basis.end.and_then(|end| end.0.checked_sub(1)) {
             Some(last) => source.get(LeafIndex(last)).await?.stub.accepted_at,
             None => UnixMillis(0),
         };
 
-        let mut counter = WaitingCounter::new(bureau, &reader.bureaus, reader.now);
+        let mut counter = WaitingCounter::new(bureau, &evaluator.bureaus, evaluator.now);
         counter.waiting.cursor = latest;
 
-        let earliest = earliest_claimed(&mut reader, cursor.min(latest), [bureau].into()).await?;
+        let earliest = earliest_claimed(&mut evaluator, cursor.min(latest), [bureau].into()).await?;
         let claimed = earliest.min(counter.recent.start)..UnixMillis(u64::MAX);
-        Box::pin(reader.period(&claimed, &[], &mut counter)).await?;
+        Box::pin(evaluator.period(&claimed, &[], &mut counter)).await?;
 
-        Ok(counter.finish(&reader.awaiting_cases()))
+        Ok(counter.finish(&evaluator.awaiting_cases()))
     }
 }
 
+/// Counts what waits for one bureau.
 pub struct WaitingCounter {
     bureau: u32,
     bureaus: Bureaus,
     now: UnixMillis,
+    /// The period that counts as recent. It ends now.
     pub recent: Range<UnixMillis>,
     waiting: Waiting,
 }
 
 impl WaitingCounter {
+    /// A counter that has seen no finding yet.
     pub fn new(bureau: BureauNumber, bureaus: &Bureaus, now: UnixMillis) -> Self {
         Self {
             bureau: bureau.0,
@@ -94,6 +94,7 @@ impl WaitingCounter {
         }
     }
 
+    /// Adds the cases in which the bureau is the accused or the supervisor.
     pub fn finish(mut self, cases: &[AwaitingCase]) -> Waiting {
         for case in cases.iter().filter(|case| [case.accused, case.supervisor].contains(&self.bureau)) {
             let counts = self.waiting.cases.entry(self.bureaus.name(BureauNumber(case.accused))).or_default();

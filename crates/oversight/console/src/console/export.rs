@@ -117,8 +117,8 @@ async fn write(console: &Console, request: &Request) -> Result<Exported, Failure
             let options =
                 QueryOptions { question: question.clone(), freshness, unproven: false, page_size: None };
             let (answer, ledger) = (client.query(options).await?, console.api.ledger(false));
-            let mut reader = Evaluator::open(&ledger, corrected_since(&question)).await?;
-            corrected = reader.corrected_matches(&[question]).await?;
+            let mut evaluator = Evaluator::open(&ledger, corrected_since(&question)).await?;
+            corrected = evaluator.corrected_matches(&[question]).await?;
             Wanted::Answer(Box::new(answer), &corrected)
         }
         None => Wanted::Leaves(&leaves),

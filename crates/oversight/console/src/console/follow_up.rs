@@ -39,12 +39,16 @@ async fn source(console: &Console) -> Result<WithStore<Ledger<'_>>, Failure> {
 
 /// The replies and closings on which a write about some leaves depends. The other side of a dispute can add
 /// at most one, so it cannot keep a write from being confirmed.
-fn history(reader: &Evaluator<'_>, bureau: BureauNumber, about: &BTreeSet<LeafIndex>) -> BTreeSet<LeafIndex> {
-    let cases = || about.iter().filter_map(|leaf| reader.case(*leaf).ok());
+fn history(
+    evaluator: &Evaluator<'_>,
+    bureau: BureauNumber,
+    about: &BTreeSet<LeafIndex>,
+) -> BTreeSet<LeafIndex> {
+    let cases = || about.iter().filter_map(|leaf| evaluator.case(*leaf).ok());
     let of_cases =
         cases().flat_map(|it| [it.replies.first().map(|it| it.leaf), it.closing.as_ref().map(|it| it.leaf)]);
     let accused = cases().filter(|it| it.accused() == Some(bureau)).flat_map(|it| &it.leaves);
-    let own = about.iter().chain(accused).flat_map(|leaf| reader.replies_by(bureau, *leaf));
+    let own = about.iter().chain(accused).flat_map(|leaf| evaluator.replies_by(bureau, *leaf));
     own.chain(of_cases.flatten()).collect()
 }
 
@@ -59,7 +63,7 @@ pub(super) async fn check_unchanged(console: &Console, write: &Write) -> Result<
         .ok_or_else(|| Failure::refused("changed", "a reply or a closing has come since the review"))
 }
 
-fn of_replies(reader: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
+fn of_replies(evaluator: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
     let about = drafts.iter().flat_map(|it| it.leaves.iter().copied()).collect();
     let accepted = drafts.iter().flat_map(|it| it.still_accepted.iter().copied()).collect();
     // An acceptance is refused until the corrections are read. A denial must not be held up by them.
@@ -68,7 +72,7 @@ fn of_replies(reader: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>, r
         .flat_map(|it| it.corrected.keys().copied())
         .filter(|_| replying.answer != Answer::Accept);
     let notes = vec![("still_accepted", accepted), ("corrected", corrected.collect())];
-    let history = Some(history(reader, replying.bureau, &about));
+    let history = Some(history(evaluator, replying.bureau, &about));
     Plan {
         records: drafts.into_iter().map(|it| it.record).collect(),
         about,
@@ -103,15 +107,19 @@ impl Action for Reply {
         let selection = Selection { types, ..Selection::default() };
 
         let source = source(console).await?;
-        let mut reader = source.evaluator().await?;
-        let drafts = Box::pin(replying.to_leaves(&mut reader, &[leaf].into(), &selection)).await?;
+        let mut evaluator = source.evaluator().await?;
+        let drafts = Box::pin(replying.to_leaves(&mut evaluator, &[leaf].into(), &selection)).await?;
         // Retractions of a case's records are replies to those records.
-        let is_to_case = reader.case(leaf).is_ok() && drafts.len() == 1;
-        let mut plan =
-            of_replies(&reader, &replying, drafts, if is_to_case { Readers::Case } else { Readers::Record });
+        let is_to_case = evaluator.case(leaf).is_ok() && drafts.len() == 1;
+        let mut plan = of_replies(
+            &evaluator,
+            &replying,
+            drafts,
+            if is_to_case { Readers::Case } else { Readers::Record },
+        );
         // The person's page may be older than these.
-        let closing = reader.case(leaf).ok().and_then(|it| Some(it.closing.as_ref()?.leaf));
-        plan.notes.push(("answered", Vec::from_iter(reader.replies_by(console.bureau, leaf).last())));
+        let closing = evaluator.case(leaf).ok().and_then(|it| Some(it.closing.as_ref()?.leaf));
+        plan.notes.push(("answered", Vec::from_iter(evaluator.replies_by(console.bureau, leaf).last())));
         plan.notes.push(("case_closed", Vec::from_iter(closing)));
         Ok(plan)
     }
@@ -157,9 +165,9 @@ impl Action for ReplyAll {
         let period = UnixMillis(self.since_ms.unwrap_or(0))..UnixMillis(self.until_ms);
 
         let source = source(console).await?;
-        let mut reader = source.evaluator().await?;
-        let drafts = Box::pin(replying.to_unanswered(&mut reader, &period, &selection)).await?;
-        let mut plan = of_replies(&reader, &replying, drafts, Readers::Record);
+        let mut evaluator = source.evaluator().await?;
+        let drafts = Box::pin(replying.to_unanswered(&mut evaluator, &period, &selection)).await?;
+        let mut plan = of_replies(&evaluator, &replying, drafts, Readers::Record);
         let shown = selection.leaves.iter().copied().map(LeafIndex);
         plan.notes.push(("left_out", shown.filter(|it| !plan.about.contains(it)).collect()));
         // Without leaves, the period keeps out later records, but not older ones that have become findings.
@@ -208,10 +216,10 @@ impl Action for OpenCase {
         check_supervisor(console).await?;
 
         let source = source(console).await?;
-        let mut reader = source.evaluator().await?;
+        let mut evaluator = source.evaluator().await?;
         let ground =
-            CaseGround { bureau: reader.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
-        let (record, is_party) = Box::pin(reader.opening(&ground, &about)).await?;
+            CaseGround { bureau: evaluator.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
+        let (record, is_party) = Box::pin(evaluator.opening(&ground, &about)).await?;
         let notes = Vec::from_iter(is_party.then(|| ("own_party", about.iter().copied().collect())));
         Ok(Plan {
             records: vec![record],
@@ -262,21 +270,22 @@ impl Action for CloseCase {
         check_supervisor(console).await?;
 
         let source = source(console).await?;
-        let mut reader = source.evaluator().await?;
-        if reader.case(case)?.supervisor != console.bureau.0 {
+        let mut evaluator = source.evaluator().await?;
+        if evaluator.case(case)?.supervisor != console.bureau.0 {
             return Err(Failure::refused(
                 "not_supervisor",
                 "only the bureau that opened a case can close it",
             ));
         }
         let (record, uncovered) =
-            Box::pin(reader.closing(case, (outcome, text), self.corrections_until.map(LeafIndex))).await?;
-        let retracted = Vec::from_iter(reader.reviewed_by(case).filter(|_| outcome != v1::Result::Upheld));
-        let answers = reader.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|it| it.leaf);
+            Box::pin(evaluator.closing(case, (outcome, text), self.corrections_until.map(LeafIndex))).await?;
+        let retracted = Vec::from_iter(evaluator.reviewed_by(case).filter(|_| outcome != v1::Result::Upheld));
+        let answers =
+            evaluator.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|it| it.leaf);
         let notes =
             vec![("case_answered", answers.collect()), ("retracts", retracted), ("uncovered", uncovered)];
         let about = BTreeSet::from([case]);
-        let history = Some(history(&reader, console.bureau, &about));
+        let history = Some(history(&evaluator, console.bureau, &about));
         Ok(Plan {
             records: vec![record],
             about,

@@ -27,9 +27,6 @@ pub struct KeyHistory {
 
 impl KeyHistory {
     /// Reads a bureau's records about its keys.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(source: &dyn Source, bureau: BureauNumber) -> Result<Self> {
         let mut history = Self::default();
         let mut add = |found: &LedgerRecord| {

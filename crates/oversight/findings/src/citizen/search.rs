@@ -22,7 +22,7 @@ use crate::search::matches;
 pub(super) type Records = BTreeMap<LeafIndex, LedgerRecord>;
 
 pub(super) struct Search<'a, 'b> {
-    reader: &'a mut Evaluator<'b>,
+    evaluator: &'a mut Evaluator<'b>,
     bureau: BureauNumber,
     /// Each record that was found, as it was first stated.
     pub(super) stated: Records,
@@ -48,9 +48,9 @@ fn tags_of(found: &LedgerRecord) -> &[Vec<u8>] {
 }
 
 impl<'a, 'b> Search<'a, 'b> {
-    pub(super) const fn new(reader: &'a mut Evaluator<'b>, bureau: BureauNumber) -> Self {
+    pub(super) const fn new(evaluator: &'a mut Evaluator<'b>, bureau: BureauNumber) -> Self {
         Self {
-            reader,
+            evaluator,
             bureau,
             stated: Records::new(),
             moved: BTreeSet::new(),
@@ -91,7 +91,7 @@ impl<'a, 'b> Search<'a, 'b> {
             let Some(target) = disclosed.target.map(|it| LeafIndex(it.index)).filter(|it| *it < leaf) else {
                 continue;
             };
-            let target = self.reader.source.get(target).await?;
+            let target = self.evaluator.source.get(target).await?;
             if target.stub.submitter == self.bureau && target.stub.confidential {
                 self.unresolved.extend(target.is_withheld().then_some(leaf));
                 resolved.insert(target.leaf, self.corrected(target));
@@ -141,13 +141,13 @@ impl<'a, 'b> Search<'a, 'b> {
 
     /// The records that match with their corrected values.
     async fn ask(&mut self, question: Question) -> Result<Records> {
-        let mut all = self.reader.corrected_matches(std::slice::from_ref(&question)).await?;
+        let mut all = self.evaluator.corrected_matches(std::slice::from_ref(&question)).await?;
         let mut add = |found: &LedgerRecord| {
             all.push(found.clone());
             Ok(())
         };
-        self.reader.source.scan(question.clone(), &mut add).await?;
-        all.iter().for_each(|found| self.reader.context.corrections.add_target(found));
+        self.evaluator.source.scan(question.clone(), &mut add).await?;
+        all.iter().for_each(|found| self.evaluator.context.corrections.add_target(found));
         let corrected = all.into_iter().map(|found| self.corrected(found));
         let is_match =
             |it: &LedgerRecord| it.record.as_ref().is_some_and(|record| matches(&question, it, record));
@@ -158,7 +158,7 @@ impl<'a, 'b> Search<'a, 'b> {
 
     fn corrected(&mut self, found: LedgerRecord) -> LedgerRecord {
         let corrected =
-            LedgerRecord { record: self.reader.context.corrected_record(&found), ..found.clone() };
+            LedgerRecord { record: self.evaluator.context.corrected_record(&found), ..found.clone() };
         self.stated.insert(found.leaf, found);
         corrected
     }

@@ -18,6 +18,7 @@ use crate::context::Context;
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::FollowUp;
 
+/// Gives each exchange its findings, once all reports of a period have been added.
 #[derive(Default)]
 pub struct Claims {
     /// The IDs under which a submitter has corrections that the other side cannot read. That side would pair
@@ -163,7 +164,7 @@ impl Claims {
 }
 
 /// Whether the other side has had a day since the ledger accepted a report, and since its claimed time.
-pub fn is_due(report: &Report, now: UnixMillis) -> bool {
+pub(crate) fn is_due(report: &Report, now: UnixMillis) -> bool {
     deadlines(report).iter().all(|deadline| now > *deadline)
 }
 

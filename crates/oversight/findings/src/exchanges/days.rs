@@ -21,20 +21,23 @@ pub const fn is_possible_day(day: u64) -> bool {
 }
 
 /// The largest time difference searched between two reports. Clocks differ; a delivery is acknowledged later.
-pub const fn margin_ms(is_delivery: bool) -> u64 {
+pub(crate) const fn margin_ms(is_delivery: bool) -> u64 {
     if is_delivery { CLAIMED_TIME_MS } else { DAY_MS }
 }
 
 /// Consecutive days since 1970. Both ends are included.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Days {
+    /// The first day.
     pub first: u64,
+    /// The last day.
     pub last: u64,
 }
 
 packed!(Days { first, last } if Self::is_ordered);
 
 impl Days {
+    /// A single day.
     pub const fn one(day: u64) -> Self {
         Self { first: day, last: day }
     }
@@ -53,6 +56,7 @@ impl Days {
         Self { first: from_ms / DAY_MS, last: last_ms.max(from_ms) / DAY_MS }
     }
 
+    /// The days that a period touches.
     pub fn of_period(period: &Range<UnixMillis>) -> Self {
         Self::between(period.start.0, period.end.0.saturating_sub(1))
     }
@@ -74,14 +78,17 @@ impl Days {
         Self { first: self.first.saturating_sub(SPAN_DAYS_MAX), ..self }
     }
 
+    /// Each day, in order.
     pub const fn each(self) -> RangeInclusive<u64> {
         self.first..=self.last
     }
 
+    /// The days of both, and those between.
     pub fn including(self, other: Self) -> Self {
         Self { first: self.first.min(other.first), last: self.last.max(other.last) }
     }
 
+    /// Whether both have a day in common.
     pub const fn touches(self, other: Self) -> bool {
         self.first <= other.last && other.first <= self.last
     }
@@ -96,6 +103,7 @@ impl DaySet {
         self.0.iter().copied()
     }
 
+    /// Adds some days, and joins the runs that they touch or adjoin.
     pub fn insert(&mut self, mut days: Days) {
         let start = self.0.partition_point(|run| run.last + 1 < days.first);
         let end = self.0.partition_point(|run| run.first <= days.last + 1);
@@ -106,6 +114,7 @@ impl DaySet {
         self.0.insert(start, days);
     }
 
+    /// Whether it has any of some days.
     pub fn touches(&self, days: Days) -> bool {
         let earlier = self.0.partition_point(|run| run.last < days.first);
         self.0.get(earlier).is_some_and(|run| run.touches(days))

@@ -11,11 +11,17 @@ use crate::finding::Finding;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
 #[repr(i32)]
 pub enum Status {
+    /// Both sides have reported it, and agree.
     Matched = 0,
+    /// The two reports differ.
     Mismatched = 1,
+    /// One side's report is missing.
     OneSided = 2,
+    /// The other side's report is not due yet.
     Pending = 3,
+    /// Its ID was used more than once, so its reports cannot be paired.
     Ambiguous = 4,
+    /// The other side's report may be withheld from the caller.
     CannotTell = 5,
     /// Not an exchange, but a report by a bureau that does not own its side's name.
     ThirdParty = 6,
@@ -51,6 +57,7 @@ impl Status {
     }
 }
 
+/// The reports of one access or delivery, and how they relate.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Exchange {
     #[prost(enumeration = "Status", tag = "1")]
@@ -92,6 +99,7 @@ impl Exchange {
         Self::new(status, vec![first, second], id_reused)
     }
 
+    /// The report that gives it its ID and parties.
     pub fn first(&self) -> &Report {
         &self.reports[0]
     }

@@ -28,14 +28,15 @@ use self::by_id::ById;
 pub use self::by_id::is_near;
 pub(super) use self::by_id::{GROUP_MAX, may_pair};
 use self::calendar::{Calendar, Place};
-pub use self::single::{Reporters, Surroundings, Viewpoint, Withheld};
+pub(crate) use self::single::Viewpoint;
+pub use self::single::{Reporters, Surroundings, Withheld};
 use super::days::DaySet;
 use super::exchange::{Exchange, Status};
 use super::other_ids::OtherIds;
 use super::report::Report;
 
 /// Collects reports in any order.
-pub struct Pairing {
+pub(crate) struct Pairing {
     reports: Spool<Place, Report>,
     hasher: RandomState,
     surroundings: Surroundings,

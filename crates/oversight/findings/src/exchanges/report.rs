@@ -58,19 +58,24 @@ pub(crate) struct Corrected {
 /// An access, a delivery or an acknowledgement.
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct Report {
+    /// Its leaf.
     #[prost(uint64, tag = "1")]
     pub leaf: u64,
+    /// The bureau that recorded it.
     #[prost(uint32, tag = "2")]
     pub submitter: u32,
     #[prost(bool, tag = "3")]
     pub(crate) is_consumer: bool,
+    /// Whether it is a delivery or its acknowledgement, and not an access.
     #[prost(bool, tag = "4")]
     pub is_delivery: bool,
+    /// Its exchange ID.
     #[prost(string, tag = "5")]
     pub exchange: String,
     /// The provider and the consumer.
     #[prost(message, repeated, tag = "6")]
     pub parties: Vec<Party>,
+    /// The start of its claimed time.
     #[prost(uint64, tag = "7")]
     pub from_ms: u64,
     /// The last millisecond of its claimed time.
@@ -219,6 +224,7 @@ impl Report {
         Statement { parties, exchange: &self.exchange, what: self.data_set(), rows, ..Statement::default() }
     }
 
+    /// The index of its own party in [`Self::parties`].
     pub const fn side(&self) -> usize {
         self.is_consumer as usize
     }
@@ -408,6 +414,6 @@ fn nonzero(number: u64) -> String {
     if number == 0 { String::new() } else { number.to_string() }
 }
 
-pub fn hex(digest: &[u8]) -> String {
+pub(crate) fn hex(digest: &[u8]) -> String {
     digest.try_into().map(|digest| Hash(digest).to_string()).unwrap_or_default()
 }

@@ -16,7 +16,7 @@ use crate::figures::Figures;
 use crate::local_days::{ByQuarter, by_local_day, quarter_of};
 use crate::summed;
 
-pub const COUNTS: [&str; 13] = [
+pub(crate) const COUNTS: [&str; 13] = [
     "exchanges",
     "records",
     "missing",
@@ -140,6 +140,7 @@ summed!(Totals {
 });
 
 impl Totals {
+    /// Counts a report, unless it is a third party's.
     pub fn add_report(&mut self, report: &Report) {
         if report.own().accepts(report.submitter) {
             let (at, bureaus) = (UnixMillis(report.from_ms), [Some(report.submitter)]);

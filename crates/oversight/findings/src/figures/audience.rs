@@ -30,6 +30,7 @@ impl Whose {
 }
 
 impl Audience {
+    /// The audience of a caller, by its roles.
     pub fn of(caller: Option<BureauNumber>, bureaus: &Bureaus) -> Self {
         let bureau = caller.map(|caller| caller.0);
         let known = bureau.and_then(|number| bureaus.0.get(&number));

@@ -21,7 +21,7 @@ pub fn is_counted(finding: &Finding) -> bool {
 
 /// What the findings of one row have in common.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Subject {
+pub(crate) struct Subject {
     /// The bureau concerned.
     pub(crate) bureau: Option<u32>,
     /// The bureau whose data was used, or else the one whose report lacks a matching half.

@@ -31,7 +31,7 @@ impl Finding {
 
     /// Whose records show it.
     #[must_use]
-    pub fn source_in_words(&self, bureaus: &Bureaus) -> String {
+    pub(crate) fn source_in_words(&self, bureaus: &Bureaus) -> String {
         match self.shown_by() {
             ShownBy::Both => "both sides' records".to_owned(),
             ShownBy::Own => "its own record".to_owned(),
@@ -41,7 +41,7 @@ impl Finding {
 
     /// What the software has noticed.
     #[must_use]
-    pub fn observation(&self) -> &'static str {
+    pub(crate) fn observation(&self) -> &'static str {
         let flags = Verdict(self.flags);
 
         match self.kind() {

@@ -125,6 +125,7 @@ packed!(Closing { leaf, is_confidential, doubt, outcome, accepted_at, references
 /// A case, as it is shown beside a finding.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct CaseMark {
+    /// The leaf that opened the case.
     #[prost(uint64, tag = "1")]
     pub leaf: u64,
     #[prost(enumeration = "CaseState", tag = "2")]

@@ -51,6 +51,7 @@ impl Replied {
 }
 
 impl Reply {
+    /// `None` unless the record is a readable reply.
     pub fn of(found: &LedgerRecord) -> Option<Self> {
         let (LedgerRecord { leaf, stub, .. }, record) = (found, found.record.as_ref()?);
         let (note, target) = ReplyNote::of(*leaf, stub, record)?;
@@ -66,6 +67,7 @@ impl Reply {
         })
     }
 
+    /// Its references, and then its target.
     pub fn named(&self) -> impl Iterator<Item = LeafIndex> {
         self.references.iter().copied().map(LeafIndex).filter(|it| *it != self.target).chain([self.target])
     }

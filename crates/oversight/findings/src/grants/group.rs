@@ -21,7 +21,7 @@ const PARTS_MAX: usize = 2_048;
 #[derive(Hash)]
 enum Offer<'a> {
     /// That bureau may read the grant.
-    Evaluator(u32),
+    Reader(u32),
     DataSet(&'a str),
     Purpose(&'a str),
     AnyPurpose,
@@ -76,7 +76,7 @@ impl Sought<'_> {
         let data_set = Statement::of(self.used).unwrap_or_default().what;
 
         let mut keys = vec![any_of(&[Offer::DataSet(data_set)])];
-        keys.extend(self.reader.map(|reader| any_of(&[Offer::Evaluator(reader)])));
+        keys.extend(self.reader.map(|reader| any_of(&[Offer::Reader(reader)])));
         if let Some(Body::AccessExecuted(access)) = &self.used.body {
             if !access.purpose.is_empty() {
                 keys.push(any_of(&[Offer::Purpose(&access.purpose), Offer::AnyPurpose]));
@@ -95,7 +95,7 @@ impl Sought<'_> {
 /// All that any edition of a grant allows.
 fn outline(grant: &History, context: &Context) -> Outline {
     let readers = grant.parties(&context.owners.today).into_iter().flatten();
-    let mut keys = BTreeSet::from_iter(readers.map(|bureau| Key::of(&Offer::Evaluator(bureau.0))));
+    let mut keys = BTreeSet::from_iter(readers.map(|bureau| Key::of(&Offer::Reader(bureau.0))));
     keys.extend(grant.data_sets().map(|data_set| Key::of(&Offer::DataSet(data_set))));
 
     let mut limits = Limits::NONE;

@@ -12,23 +12,20 @@ use super::{DECISIONS, History};
 use crate::read::Evaluator;
 
 /// Visits the first `limit` grants at or after a leaf. Each comes with its state, unless that is withheld.
-///
-/// # Errors
-/// That of `visit`, or if a call fails.
 pub async fn each_grant<E: From<Error>>(
     source: &dyn Source,
     from: LeafIndex,
     limit: usize,
     mut visit: impl FnMut(&LedgerRecord, Option<&Authorisation>) -> Result<(), E>,
 ) -> Result<(), E> {
-    let reader = Evaluator::open(source, source.now()).await?;
+    let evaluator = Evaluator::open(source, source.now()).await?;
 
     let mut listing = Listing::new(from, limit);
-    scan_until(source, of_kinds(&DECISIONS), reader.basis.end, &mut |found| listing.add(found)).await?;
+    scan_until(source, of_kinds(&DECISIONS), evaluator.basis.end, &mut |found| listing.add(found)).await?;
     let Listing { mut records, applicants, last_withheld, .. } = listing;
 
     let is_outdated = |history: &History| {
-        let is_foreign = |caller| !history.is_party(caller, &reader.context.owners.today);
+        let is_foreign = |caller| !history.is_party(caller, &evaluator.context.owners.today);
         Some(history.granted.leaf) < last_withheld
             && source.caller().is_some_and(|caller| is_foreign(caller.0))
     };

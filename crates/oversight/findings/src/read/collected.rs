@@ -43,6 +43,7 @@ pub trait Sink: Send {
     /// Any exchange that was paired, also outside the period.
     fn paired(&mut self, _: &Exchange) {}
 
+    /// An exchange that counts in the period.
     fn exchange(&mut self, _: &Exchange) -> Result<()> {
         Ok(())
     }

@@ -47,7 +47,7 @@ impl Evaluator<'_> {
         Ok(reports.into_values().collect())
     }
 
-    /// Adds the other bureaus' open corrections to a reader that was [opened for one](Self::of_submitter).
+    /// Adds the other bureaus' open corrections to an evaluator that was [opened for one](Self::of_submitter).
     pub(crate) async fn add_corrections_of_others(&mut self, own: BureauNumber) -> Result<()> {
         let mut add = |found: &LedgerRecord| {
             if found.stub.submitter != own && !found.stub.confidential {

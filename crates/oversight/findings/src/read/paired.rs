@@ -76,9 +76,6 @@ impl View {
 impl Evaluator<'_> {
     /// As [`Self::prepare`], and pairs the reports that are [in question](View::is_in_question). Members see their
     /// exchange IDs.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn prepare_paired(&mut self, records: impl Fn(Visit<'_>) -> Result<()>) -> Result<()> {
         self.paired = Paired::default();
         self.prepare(&records).await?;
@@ -130,10 +127,10 @@ impl Evaluator<'_> {
             return Ok(Paired::default());
         }
 
-        // The other side may have reported, and been answered, before the first day that this reader knows.
-        let mut reader =
+        // The other side may have reported, and been answered, before the first day that this evaluator knows.
+        let mut evaluator =
             Box::pin(Evaluator::of_submitter(self.source, reports.since, citizens_bureau)).await?;
-        Box::pin(reader.pair(reports, &leaves)).await
+        Box::pin(evaluator.pair(reports, &leaves)).await
     }
 
     fn citizens_bureau(&self) -> Option<BureauNumber> {

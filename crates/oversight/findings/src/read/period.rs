@@ -61,7 +61,7 @@ fn is_followed_up(found: &LedgerRecord, context: &Context) -> bool {
 }
 
 impl<'a> Evaluator<'a> {
-    /// A reader for periods of claimed time. A correction can move a record of any age into one.
+    /// An evaluator for periods of claimed time. A correction can move a record of any age into one.
     pub async fn for_periods(source: &'a dyn Source) -> Result<Self> {
         Self::open(source, UnixMillis(0)).await
     }
@@ -246,7 +246,7 @@ impl<'a> Evaluator<'a> {
         Ok(())
     }
 
-    /// When the ledger accepted the last record that this reader can see.
+    /// When the ledger accepted the last record that this evaluator can see.
     async fn last_acceptance(&self) -> Result<UnixMillis> {
         if let Some(LeafIndex(end @ 1..)) = self.basis.end {
             return Ok(self.source.get(LeafIndex(end - 1)).await?.stub.accepted_at);
@@ -272,6 +272,7 @@ impl<'a> Evaluator<'a> {
     }
 }
 
+/// Asks for the records of some kinds whose claimed times touch some days.
 pub fn on_days(days: Days, kinds: &[Kind]) -> Question {
     Question { occurred: as_period(days), ..of_kinds(kinds) }
 }

@@ -1,6 +1,6 @@
 //! Finds the first reports of the retries that cases and replies name.
 //!
-//! Every reader links the retries that have flag S04. Only the index of exchange IDs shows the others, so those are
+//! Every evaluator links the retries that have flag S04. Only the index of exchange IDs shows the others, so those are
 //! left to the reads in which they can matter.
 
 use std::collections::{BTreeMap, BTreeSet};

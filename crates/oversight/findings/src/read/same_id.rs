@@ -53,9 +53,6 @@ impl WantedIds {
 impl Evaluator<'_> {
     /// Visits the other reports that have shared a report's exchange ID, as far as the caller may search for them. They
     /// need not belong to the same exchange.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn other_reports(&self, found: &LedgerRecord, visit: Visit<'_>) -> Result<()> {
         let mut ids = WantedIds::default();
         self.want_id_of(found, &mut ids);

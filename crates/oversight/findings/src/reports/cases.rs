@@ -21,13 +21,10 @@ pub struct Cases {
 
 impl Cases {
     /// Reads all cases.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(source: &dyn Source) -> Result<Self> {
-        let mut reader = Box::pin(Evaluator::open(source, UnixMillis(0))).await?;
-        let list = Box::pin(reader.judged_cases(|_| true)).await?;
-        let has_withheld = reader.has_withheld_cases();
-        Ok(Self { list, has_withheld, bureaus: reader.bureaus, basis: reader.basis })
+        let mut evaluator = Box::pin(Evaluator::open(source, UnixMillis(0))).await?;
+        let list = Box::pin(evaluator.judged_cases(|_| true)).await?;
+        let has_withheld = evaluator.has_withheld_cases();
+        Ok(Self { list, has_withheld, bureaus: evaluator.bureaus, basis: evaluator.basis })
     }
 }

@@ -26,9 +26,12 @@ pub const TERMINALS: u16 = 3;
 /// them, so tables have the pilot's figures instead.
 const ONLY_FOR_PROGRAMS: [&str; 3] = ["two_sided_percent", "flagged_refused", "flagged_served"];
 
+/// The counts of one period. Those of its days add up.
 #[derive(Default)]
 pub struct Tally {
+    /// How many records it has, of all kinds.
     pub records: usize,
+    /// How many of those the caller may not read.
     pub withheld: usize,
     flagged: usize,
     /// How often each flag was raised, and in how many records it was judged.
@@ -177,19 +180,16 @@ pub struct Effectiveness {
 
 impl Effectiveness {
     /// Reads both periods. A certificate counts as shared from `terminals` terminals.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(source: &dyn Source, periods: [Range<UnixMillis>; 2], terminals: u16) -> Result<Self> {
-        let mut reader = Evaluator::for_periods(source).await?;
+        let mut evaluator = Evaluator::for_periods(source).await?;
         let kinds: Vec<Kind> = Kind::TABLE.iter().map(|row| row.kind).collect();
         let mut tallies = [Tally::default(), Tally::default()];
         for (tally, period) in tallies.iter_mut().zip(&periods) {
-            (tally.totals, tally.figures) = Box::pin(reader.period(period, &kinds, tally)).await?;
+            (tally.totals, tally.figures) = Box::pin(evaluator.period(period, &kinds, tally)).await?;
         }
 
-        let audience = reader.audience();
-        Ok(Self::new(periods, tallies, terminals, reader.bureaus, audience, reader.basis))
+        let audience = evaluator.audience();
+        Ok(Self::new(periods, tallies, terminals, evaluator.bureaus, audience, evaluator.basis))
     }
 
     /// The comparison of two periods that are counted already.

@@ -6,7 +6,6 @@ mod lister;
 mod order;
 mod selection;
 mod since;
-
 mod table;
 
 use std::cell::RefCell;
@@ -80,62 +79,57 @@ pub struct Attention {
 impl Findings {
     /// The findings whose claimed time begins in a period. It lists the latest `count` of each state, type and
     /// pair of bureaus, and as many of the oldest open ones.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn of_period(
         source: &dyn Source,
         period: &Range<UnixMillis>,
         selection: &Selection,
         count: usize,
     ) -> Result<Self> {
-        let mut reader = Evaluator::for_periods(source).await?;
-        Self::read(&mut reader, period, None, selection).await?.shortened(count)
+        let mut evaluator = Evaluator::for_periods(source).await?;
+        Self::read(&mut evaluator, period, None, selection).await?.shortened(count)
     }
 
     /// The findings that arose in a period of the ledger's time, whatever time their records claim. The
-    /// reader must have been opened for all time.
-    ///
-    /// # Errors
-    /// If a call fails.
+    /// evaluator must have been opened for all time.
     pub async fn of_acceptance(
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
     ) -> Result<Self> {
-        if let Some(known) = reader.known.and_then(|known| known.findings_of_acceptance(accepted, selection))
+        if let Some(known) =
+            evaluator.known.and_then(|known| known.findings_of_acceptance(accepted, selection))
         {
             return Ok(known);
         }
-        Self::read_accepted(reader, accepted, selection).await
+        Self::read_accepted(evaluator, accepted, selection).await
     }
 
     async fn read_accepted(
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         accepted: &Range<UnixMillis>,
         selection: &Selection,
     ) -> Result<Self> {
         // What has returned to the caller is counted even in another bureau's inbox.
-        let deciders = selection.inbox_of.into_iter().chain(reader.source.caller()).collect();
-        let start = earliest_claimed(reader, accepted.start, deciders).await?;
+        let deciders = selection.inbox_of.into_iter().chain(evaluator.source.caller()).collect();
+        let start = earliest_claimed(evaluator, accepted.start, deciders).await?;
 
-        Self::read(reader, &(start..UnixMillis(u64::MAX)), Some(accepted), selection).await
+        Self::read(evaluator, &(start..UnixMillis(u64::MAX)), Some(accepted), selection).await
     }
 
     /// The findings in some records, which must ascend, with those that only the other half shows. The mark
     /// that a corrected time leaves on another day is not among them.
     pub(crate) async fn of_records(
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         records: &[LedgerRecord],
         selection: &Selection,
     ) -> Result<Vec<Entry>> {
         if let Some(first) = records.first() {
-            reader.fetch_targets(first.stub.accepted_at).await?;
+            evaluator.fetch_targets(first.stub.accepted_at).await?;
         }
 
         let mut positions = BTreeSet::new();
         for found in records {
-            let corrected = reader.corrections().of(found).filter_map(|correction| correction.new_start());
+            let corrected = evaluator.corrections().of(found).filter_map(|correction| correction.new_start());
             positions.extend(corrected.chain([found.stub.occurred_at]).map(|start| (start.0, found.leaf.0)));
         }
         let positions = Vec::from_iter(positions);
@@ -144,9 +138,10 @@ impl Findings {
         };
         let claimed = UnixMillis(*first_ms)..UnixMillis(last_ms + 1);
 
-        let found = match reader.known.and_then(|known| known.findings_at(&claimed, &positions, selection)) {
+        let found = match evaluator.known.and_then(|known| known.findings_at(&claimed, &positions, selection))
+        {
             Some(known) => known,
-            None => Self::read(reader, &claimed, None, selection).await?,
+            None => Self::read(evaluator, &claimed, None, selection).await?,
         };
 
         let mut entries = Vec::new();
@@ -162,15 +157,15 @@ impl Findings {
 
     /// The findings whose claimed time begins in `claimed`.
     async fn read(
-        reader: &mut Evaluator<'_>,
+        evaluator: &mut Evaluator<'_>,
         claimed: &Range<UnixMillis>,
         accepted: Option<&Range<UnixMillis>>,
         selection: &Selection,
     ) -> Result<Self> {
-        let mut lister = Lister::new(selection, accepted, reader.audience());
-        let (_, figures) = Box::pin(reader.period(claimed, &[], &mut lister)).await?;
+        let mut lister = Lister::new(selection, accepted, evaluator.audience());
+        let (_, figures) = Box::pin(evaluator.period(claimed, &[], &mut lister)).await?;
 
-        Ok(lister.finish(reader.basis.clone(), reader.bureaus.clone(), figures))
+        Ok(lister.finish(evaluator.basis.clone(), evaluator.bureaus.clone(), figures))
     }
 
     /// The states of the selected findings: a line for each pair of bureaus and type.
@@ -180,9 +175,6 @@ impl Findings {
     }
 
     /// Visits the listed findings in order.
-    ///
-    /// # Errors
-    /// The first error of `visit`, or of the temporary file.
     pub fn each<E: From<Error>>(&self, visit: impl FnMut(Entry) -> Result<(), E>) -> Result<(), E> {
         self.listed.borrow_mut().each(visit)
     }

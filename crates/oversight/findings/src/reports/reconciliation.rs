@@ -36,6 +36,7 @@ pub struct Reconciliation {
     listed: RefCell<Spool<(u64, u64), Exchange>>,
 }
 
+/// Collects the exchanges that a reconciliation lists.
 pub struct ExchangeLister<'a> {
     wanted: Listed<'a>,
     bureau: Option<u32>,
@@ -43,11 +44,13 @@ pub struct ExchangeLister<'a> {
 }
 
 impl<'a> ExchangeLister<'a> {
+    /// An empty list. It fails if `wanted` names an unknown bureau.
     pub fn new(wanted: Listed<'a>, bureaus: &Bureaus) -> Result<Self> {
         let bureau = wanted.involving.map(|name| bureaus.find(name)).transpose()?;
         Ok(Self { wanted, bureau: bureau.map(|bureau| bureau.0), spool: Spool::new() })
     }
 
+    /// Whether an exchange is wanted, provided that it is among the latest.
     pub fn is_listed(&self, exchange: &Exchange) -> bool {
         self.wanted.count > 0
             && (self.wanted.matched || exchange.is_notable())
@@ -87,12 +90,12 @@ impl Reconciliation {
     /// # Errors
     /// If a call fails, or `wanted` names no bureau.
     pub async fn read(source: &dyn Source, period: &Range<UnixMillis>, wanted: Listed<'_>) -> Result<Self> {
-        let mut reader = Evaluator::for_periods(source).await?;
-        let mut lister = ExchangeLister::new(wanted, &reader.bureaus)?;
-        let (totals, figures) = Box::pin(reader.period(period, &[], &mut lister)).await?;
+        let mut evaluator = Evaluator::for_periods(source).await?;
+        let mut lister = ExchangeLister::new(wanted, &evaluator.bureaus)?;
+        let (totals, figures) = Box::pin(evaluator.period(period, &[], &mut lister)).await?;
 
-        let audience = reader.audience();
-        lister.finish(reader.basis, reader.bureaus, audience, figures, totals)
+        let audience = evaluator.audience();
+        lister.finish(evaluator.basis, evaluator.bureaus, audience, figures, totals)
     }
 
     /// What it covers.
@@ -108,9 +111,6 @@ impl Reconciliation {
     }
 
     /// Visits the listed exchanges in the order of time.
-    ///
-    /// # Errors
-    /// The first error of `visit`, or of the temporary file.
     pub fn each<E: From<Error>>(&self, mut visit: impl FnMut(Line<'_>) -> Result<(), E>) -> Result<(), E> {
         let mut listed = self.listed.borrow_mut();
         listed.each(|it| visit(Line { exchange: &it, bureaus: &self.bureaus }))

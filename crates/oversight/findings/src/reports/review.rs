@@ -114,9 +114,6 @@ struct Usage {
 
 impl Review {
     /// Reviews all grants, without their counters.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn read(source: &dyn Source, options: ReviewOptions) -> Result<Self> {
         Self::with_known(source, None, options).await
     }
@@ -129,22 +126,22 @@ impl Review {
     ) -> Result<Self> {
         let since = UnixMillis(options.at_ms.saturating_sub(u64::from(options.unused_days) * DAY_MS));
         let window = Period { from: since, until: UnixMillis(options.at_ms.saturating_add(1)) };
-        let reader = Evaluator::open(source, source.now()).await?;
-        let grants = reader.read_grants(Grants::default()).await?;
+        let evaluator = Evaluator::open(source, source.now()).await?;
+        let grants = evaluator.read_grants(Grants::default()).await?;
 
         let stored = known.and_then(|known| {
             let mut uses = LastUses::new(&grants, window.clone());
-            let (unread, basis) = uses.add_known(known, &reader.context.owners.today)?;
+            let (unread, basis) = uses.add_known(known, &evaluator.context.owners.today)?;
             Some((uses, unread, basis))
         });
         let (mut uses, unread, basis) = stored.unwrap_or_else(|| {
             let uses = LastUses::new(&grants, window.clone());
             let unread = [uses.days()].into();
-            (uses, unread, reader.basis.clone())
+            (uses, unread, evaluator.basis.clone())
         });
         for days in unread {
-            let mut reader = Box::pin(Evaluator::for_periods(source)).await?;
-            Box::pin(uses.read(&mut reader, days)).await?;
+            let mut evaluator = Box::pin(Evaluator::for_periods(source)).await?;
+            Box::pin(uses.read(&mut evaluator, days)).await?;
         }
 
         let open =
@@ -157,9 +154,6 @@ impl Review {
     }
 
     /// Adds each side's rows, as one member has counted them until now.
-    ///
-    /// # Errors
-    /// If a call fails.
     pub async fn with_counters(mut self, ledger: Ledger<'_>) -> Result<Self> {
         let leaves: Vec<_> = self.grants.iter().map(|it| LeafIndex(it.leaf)).collect();
         let rows = |leaf| async move {

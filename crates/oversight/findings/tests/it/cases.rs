@@ -21,9 +21,9 @@ impl Model {
     /// Each case that a caller reads, as its state and why its closing is only a claim.
     fn cases(&self, caller: u32) -> Vec<String> {
         let source = self.caller(caller);
-        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
-        let cases = block_on(reader.judged_cases(|_| true)).unwrap();
-        let all = cases.iter().map(|it| it.to_json(&reader.bureaus));
+        let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+        let cases = block_on(evaluator.judged_cases(|_| true)).unwrap();
+        let all = cases.iter().map(|it| it.to_json(&evaluator.bureaus));
         all.map(|it| format!("{} {}", it["state"], it["closing"]["only_a_claim"]).replace('"', "")).collect()
     }
 
@@ -180,8 +180,9 @@ fn upholding(
     seen: Option<u64>,
 ) -> Result<(Vec<u64>, Vec<LeafIndex>), &'static str> {
     let source = model.caller(AUDITOR);
-    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
-    let closing = reader.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), seen.map(LeafIndex));
+    let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+    let closing =
+        evaluator.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), seen.map(LeafIndex));
     block_on(closing).map(|(record, uncovered)| (record.references, uncovered)).map_err(|error| match error {
         RequestError::Refused(refusal) => refusal.code,
         RequestError::Read(error) => panic!("{error}"),

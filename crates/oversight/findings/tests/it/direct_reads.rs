@@ -114,9 +114,9 @@ fn a_reader_finds_a_named_retry_without_reading_all_retries() {
         model.add(BOZHOU, &reply(NOW, "deny outside-grant", retry, &[]));
 
         let source = Counting { inner: model.caller(BOZHOU), visited: AtomicUsize::new(0) };
-        let reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
-        assert_eq!(Vec::from_iter(reader.linked_copies(LeafIndex(first))), [LeafIndex(retry)]);
-        assert_eq!(Vec::from_iter(reader.corrections().reports().map(|report| report.leaf.0)), [retry]);
+        let evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+        assert_eq!(Vec::from_iter(evaluator.linked_copies(LeafIndex(first))), [LeafIndex(retry)]);
+        assert_eq!(Vec::from_iter(evaluator.corrections().reports().map(|report| report.leaf.0)), [retry]);
 
         source.visited.load(Ordering::Relaxed)
     };

@@ -41,8 +41,8 @@ fn both_halves(model: &mut Model) -> [u64; 2] {
 
 fn listed(model: &Model, caller: u32, selection: &Selection) -> Findings {
     let source = model.caller(caller);
-    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
-    block_on(Findings::of_acceptance(&mut reader, &ALWAYS, selection)).unwrap()
+    let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+    block_on(Findings::of_acceptance(&mut evaluator, &ALWAYS, selection)).unwrap()
 }
 
 fn lines(found: &Findings) -> Vec<Vec<String>> {

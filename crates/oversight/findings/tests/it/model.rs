@@ -156,8 +156,12 @@ impl Run for Model {
     fn views(&self, caller: u32) -> Vec<Value> {
         let source = self.caller(caller);
         let records: Vec<_> = self.records.iter().flatten().map(|found| source.shown(found)).collect();
-        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
-        block_on(reader.views(&records)).unwrap().iter().map(|view| view.to_json(&reader.bureaus)).collect()
+        let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+        block_on(evaluator.views(&records))
+            .unwrap()
+            .iter()
+            .map(|view| view.to_json(&evaluator.bureaus))
+            .collect()
     }
 }
 
@@ -209,9 +213,9 @@ impl Model {
     pub(crate) fn findings_since(&self, caller: u32, bureau: Option<u32>, since_ms: u64) -> Vec<Value> {
         let (source, selection) =
             (self.caller(caller), Selection { bureau: bureau.map(BureauNumber), ..Selection::default() });
-        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+        let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
         let found = block_on(Findings::of_acceptance(
-            &mut reader,
+            &mut evaluator,
             &(UnixMillis(since_ms)..UnixMillis(u64::MAX)),
             &selection,
         ))

@@ -40,12 +40,16 @@ impl Model {
         selection: &Selection,
     ) -> Result<Vec<usize>, String> {
         let source = self.caller(replying.bureau.0);
-        let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+        let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
         let drafts = if leaves.is_empty() {
-            block_on(replying.to_unanswered(&mut reader, &(UnixMillis(1)..UnixMillis(u64::MAX)), selection))
+            block_on(replying.to_unanswered(
+                &mut evaluator,
+                &(UnixMillis(1)..UnixMillis(u64::MAX)),
+                selection,
+            ))
         } else {
             block_on(replying.to_leaves(
-                &mut reader,
+                &mut evaluator,
                 &leaves.iter().copied().map(LeafIndex).collect(),
                 selection,
             ))
@@ -192,10 +196,10 @@ fn a_flood_gets_one_reply_unless_that_would_cover_more() {
     let (mut model, first) = Model::claimed();
     (0..70).for_each(|at| _ = model.add(HEFEI, &access("provider", &format!("f{at}"), THEN, json!({}))));
     let source = model.caller(BOZHOU);
-    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+    let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
     let without_first = UnixMillis(model.now - 69)..UnixMillis(u64::MAX);
     let drafts =
-        block_on(saying(Answer::Deny).to_unanswered(&mut reader, &without_first, &Selection::default()));
+        block_on(saying(Answer::Deny).to_unanswered(&mut evaluator, &without_first, &Selection::default()));
     assert_eq!(Vec::from_iter(drafts.unwrap().iter().map(|it| it.leaves.len())), [65, 5]);
     model.add(BOZHOU, &reply(NOW, "explain outside-grant", first, &[]));
     assert_eq!(model.say(&saying(Answer::Deny), &[], &Selection::default()), Ok(vec![70]));

@@ -82,8 +82,8 @@ fn deciding_a_case_about_a_retry_covers_the_first_report_s_corrections() {
     assert_eq!(model.state(BOZHOU, first), "established accepted");
 
     let source = model.caller(AUDITOR);
-    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
-    let upholding = reader.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), Some(seen));
+    let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+    let upholding = evaluator.closing(LeafIndex(case), (v1::Result::Upheld, String::new()), Some(seen));
     assert_eq!(block_on(upholding).unwrap().0.references, [seen.0]);
 }
 

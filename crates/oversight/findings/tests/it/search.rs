@@ -15,8 +15,8 @@ use crate::situations::{THEN, granted};
 
 fn corrected_matches(model: &Model, question: Question) -> Vec<u64> {
     let source = model.caller(AUDITOR);
-    let mut reader = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
-    let found = block_on(reader.corrected_matches(&[question])).unwrap();
+    let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
+    let found = block_on(evaluator.corrected_matches(&[question])).unwrap();
     found.iter().map(|record| record.leaf.0).collect()
 }
 

@@ -37,8 +37,8 @@ impl Model {
     pub(crate) fn meaning(&self, caller: u32, leaf: u64) -> String {
         let source = self.caller(caller);
         let record = block_on(source.get(LeafIndex(leaf))).unwrap();
-        let mut reader = block_on(Evaluator::open(&source, record.stub.accepted_at)).unwrap();
-        block_on(reader.views(&[record])).unwrap()[0].in_words(&reader.bureaus).join(" | ")
+        let mut evaluator = block_on(Evaluator::open(&source, record.stub.accepted_at)).unwrap();
+        block_on(evaluator.views(&[record])).unwrap()[0].in_words(&evaluator.bureaus).join(" | ")
     }
 
     /// Whom a use's finding concerns, and on whose word it rests. Empty if there is no finding.

@@ -48,7 +48,7 @@ impl Search<'_, '_> {
         let terms = self.terms_in(&records);
         records.retain(|_, found| {
             let Some(Body::LicenceUsed(used)) = body(found) else { return false };
-            let key = LicenceKey::of_use(&self.reader.context.owners.today, used);
+            let key = LicenceKey::of_use(&self.evaluator.context.owners.today, used);
             let Some(terms) = terms.get(&key) else { return false };
 
             let is_found_by_tag = found.stub.submitter == self.bureau && !used.holder_tag.is_empty();
@@ -70,7 +70,7 @@ impl Search<'_, '_> {
     async fn all_records_of(&mut self, held: &BTreeSet<LicenceKey>) -> Result<Records> {
         let mut by_issuer: BTreeMap<&String, Vec<String>> = BTreeMap::new();
         for LicenceKey { issuer, number } in held {
-            if self.reader.context.owners.is_owner(self.bureau, issuer) {
+            if self.evaluator.context.owners.is_owner(self.bureau, issuer) {
                 by_issuer.entry(issuer).or_default().push(number.clone());
             } else {
                 self.unowned_issuers.insert(issuer.clone());
@@ -78,13 +78,13 @@ impl Search<'_, '_> {
         }
 
         if !by_issuer.is_empty() {
-            self.reader.add_corrections_of_others(self.bureau).await?;
+            self.evaluator.add_corrections_of_others(self.bureau).await?;
         }
 
         let mut found = Records::new();
         for (issuer, numbers) in by_issuer {
             for numbers in numbers.chunks(VALUES_MAX) {
-                let providers = self.reader.context.owners.today.names_of(issuer).to_vec();
+                let providers = self.evaluator.context.owners.today.names_of(issuer).to_vec();
                 let question = Question { providers, licences: numbers.to_vec(), ..of_kinds(&KINDS) };
                 found.extend(self.ask(question).await?);
             }
@@ -103,7 +103,7 @@ impl Search<'_, '_> {
             Ok(())
         };
 
-        self.reader.source.confidential(&[Kind::LicenceIssued, Kind::LicenceChanged], &mut add).await?;
+        self.evaluator.source.confidential(&[Kind::LicenceIssued, Kind::LicenceChanged], &mut add).await?;
         Ok(records)
     }
 
@@ -123,6 +123,6 @@ impl Search<'_, '_> {
     }
 
     fn decided_key(&self, decision: &LedgerRecord) -> Option<LicenceKey> {
-        Some(LicenceKey::new(&self.reader.context.owners.today, decided_licence(decision)?))
+        Some(LicenceKey::new(&self.evaluator.context.owners.today, decided_licence(decision)?))
     }
 }

@@ -128,6 +128,7 @@ fn without_repeats(reports: Vec<Report>) -> Vec<Report> {
     distinct
 }
 
+/// Whether two reports' claimed times are close enough for one exchange.
 pub fn is_near(one: &Report, other: &Report) -> bool {
     one.distance_ms(other) <= margin_ms(one.is_delivery)
 }

@@ -13,7 +13,7 @@ use crate::exchanges::report::Report;
 use crate::summed;
 
 /// The caller's view of the ledger, and the current time.
-pub struct Viewpoint<'a> {
+pub(crate) struct Viewpoint<'a> {
     pub(crate) now: UnixMillis,
     /// Whether the caller can read every record that has this name.
     pub(crate) owns: &'a dyn Fn(&str) -> bool,
@@ -54,6 +54,7 @@ pub struct Reporters([BTreeMap<String, Reported>; 2]);
 summed!(Reporters { 0 });
 
 impl Reporters {
+    /// Counts a report, if the name of its side had no owner.
     pub fn add(&mut self, report: &Report) {
         if report.own().owner_then.is_none() && !report.is_third_party() {
             let counts = self.0[report.side()].entry(report.own().name.clone()).or_default();
@@ -65,6 +66,7 @@ impl Reporters {
 /// What is known of the reports with other IDs.
 #[derive(Default)]
 pub struct Surroundings {
+    /// They show who owes a report for a name without an owner.
     pub reporters: Reporters,
     /// By kind and submitter.
     pub withheld: BTreeMap<(u8, u32), Withheld>,

@@ -58,6 +58,7 @@ impl Entry {
         "details",
     ];
 
+    /// A finding in a record of this kind, whose corrected values are `current`.
     pub fn new(finding: &Finding, kind: Kind, current: &Statement<'_>) -> Self {
         let about = finding.values(*current);
         let [provider, consumer] = about.parties.map(str::to_owned);

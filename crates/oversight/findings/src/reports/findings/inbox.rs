@@ -31,18 +31,15 @@ pub struct Inbox {
 
 impl Inbox {
     /// Reads the findings that `select` chooses, given the bureaus' names.
-    ///
-    /// # Errors
-    /// That of `select`, or if a call fails.
     pub async fn read(
         source: &dyn Source,
         accepted: &Range<UnixMillis>,
         select: impl Fn(&Bureaus) -> Result<Selection>,
     ) -> Result<Self> {
-        let mut reader = Evaluator::for_periods(source).await?;
-        let selection = select(&reader.bureaus)?;
-        let findings = Box::pin(Findings::read_accepted(&mut reader, accepted, &selection)).await?;
-        Ok(Self { findings, selection, cases: reader.awaiting_cases() })
+        let mut evaluator = Evaluator::for_periods(source).await?;
+        let selection = select(&evaluator.bureaus)?;
+        let findings = Box::pin(Findings::read_accepted(&mut evaluator, accepted, &selection)).await?;
+        Ok(Self { findings, selection, cases: evaluator.awaiting_cases() })
     }
 }
 
@@ -109,9 +106,6 @@ impl AwaitingRows {
 
 impl Findings {
     /// The JSON of a list by acceptance, shortened to `count` of each sort.
-    ///
-    /// # Errors
-    /// If the temporary file fails.
     pub fn inbox(self, count: usize) -> Result<Value> {
         let found = self.shortened(count)?;
 

@@ -16,6 +16,7 @@ use crate::read::Sink;
 use crate::sum::{Sign, Sum as _};
 use crate::summary::Summary;
 
+/// Collects the findings that a selection lists.
 pub struct Lister<'a> {
     selection: &'a Selection,
     /// With this period, findings are selected and sorted by acceptance.
@@ -23,12 +24,14 @@ pub struct Lister<'a> {
     audience: Audience,
     attention: Attention,
     selected: States,
+    /// The selected findings that await a reply.
     pub awaiting: AwaitingRows,
     shared: BTreeMap<SharedLine, Span>,
     listed: Spool<SortKey, Entry>,
 }
 
 impl<'a> Lister<'a> {
+    /// An empty list.
     pub fn new(
         selection: &'a Selection,
         accepted: Option<&'a Range<UnixMillis>>,
@@ -91,6 +94,7 @@ impl<'a> Lister<'a> {
         self.listed.push(key, entry)
     }
 
+    /// The list, with the figures of all that was examined.
     pub fn finish(self, basis: Basis, bureaus: Bureaus, figures: Figures) -> Findings {
         let Self { audience, attention, selected, awaiting, shared, listed, .. } = self;
         Findings {

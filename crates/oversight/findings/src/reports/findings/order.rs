@@ -49,9 +49,6 @@ impl Kept {
 
 impl Findings {
     /// Puts the findings that both sides' records show first, and within each part the oldest.
-    ///
-    /// # Errors
-    /// If the temporary file fails.
     pub fn by_age(self) -> Result<Self> {
         let mut sorted = Spool::new();
         self.each(|entry| sorted.push(age(&entry.finding), &entry))?;

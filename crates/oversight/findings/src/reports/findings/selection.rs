@@ -31,6 +31,7 @@ pub struct Selection {
 }
 
 impl Selection {
+    /// Whether it selects a finding.
     pub fn has(&self, finding: &Finding) -> bool {
         let has_type = self.types.is_empty() || self.types.contains(&finding.kind());
         let has_leaf = self.leaves.is_empty() || self.leaves.contains(&finding.leaf);

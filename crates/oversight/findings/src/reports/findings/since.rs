@@ -29,7 +29,7 @@ pub fn accepted_to_arise_in(finding: &Finding, period: &Range<UnixMillis>) -> Ra
 /// The earliest claimed time that a finding can have if it arose at or after `since`, or has returned to
 /// one of the `deciders`.
 pub(crate) async fn earliest_claimed(
-    reader: &mut Evaluator<'_>,
+    evaluator: &mut Evaluator<'_>,
     since: UnixMillis,
     deciders: BTreeSet<BureauNumber>,
 ) -> Result<UnixMillis> {
@@ -37,18 +37,18 @@ pub(crate) async fn earliest_claimed(
         return Ok(UnixMillis(0));
     }
 
-    let mut earliest = earliest_touched(reader, since).await?;
+    let mut earliest = earliest_touched(evaluator, since).await?;
     for decider in deciders {
-        let returned = Box::pin(earliest_returned(reader, decider)).await?;
+        let returned = Box::pin(earliest_returned(evaluator, decider)).await?;
         earliest = earliest.min(returned.unwrap_or(earliest));
     }
     Ok(earliest)
 }
 
 /// Looks at the records that were accepted, corrected or decided since a time.
-async fn earliest_touched(reader: &Evaluator<'_>, since: UnixMillis) -> Result<UnixMillis> {
+async fn earliest_touched(evaluator: &Evaluator<'_>, since: UnixMillis) -> Result<UnixMillis> {
     let from_ms = since.0.saturating_sub(LATE_REPORT_MS);
-    let corrections = reader.corrections();
+    let corrections = evaluator.corrections();
     let deliveries = [Kind::DataDelivered, Kind::DeliveryAcknowledged].map(Kind::number);
 
     let mut earliest_ms = from_ms;
@@ -66,24 +66,27 @@ async fn earliest_touched(reader: &Evaluator<'_>, since: UnixMillis) -> Result<U
     let kinds: Vec<Kind> =
         Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect();
     let question = Question { accepted: Some(Period { from_ms, to_ms: 0 }), ..of_kinds(&kinds) };
-    scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
+    scan_until(evaluator.source, question, evaluator.basis.end, &mut visit).await?;
 
     let older: BTreeSet<_> = corrections
         .all()
         .filter(|(_, correction)| correction.accepted_at.0 >= from_ms)
         .map(|(leaf, _)| leaf)
-        .chain(reader.context.follow_up.decided_since(since))
+        .chain(evaluator.context.follow_up.decided_since(since))
         .collect();
-    get_each(reader.source, older, &mut visit).await?;
+    get_each(evaluator.source, older, &mut visit).await?;
 
     Ok(UnixMillis(earliest_ms))
 }
 
 /// Looks at what a bureau has decided: the corrected reports, and all uses, which late paperwork changes without
 /// naming its record.
-async fn earliest_returned(reader: &mut Evaluator<'_>, decider: BureauNumber) -> Result<Option<UnixMillis>> {
-    let follow_up = &reader.context.follow_up;
-    let corrected: BTreeSet<LeafIndex> = reader.corrections().all().map(|(target, _)| target).collect();
+async fn earliest_returned(
+    evaluator: &mut Evaluator<'_>,
+    decider: BureauNumber,
+) -> Result<Option<UnixMillis>> {
+    let follow_up = &evaluator.context.follow_up;
+    let corrected: BTreeSet<LeafIndex> = evaluator.corrections().all().map(|(target, _)| target).collect();
     let may_return = |leaf: &LeafIndex, decision: &Decision| {
         let is_about_report =
             matches!(decision.kind, FindingType::Missing | FindingType::Differs | FindingType::Form);
@@ -94,8 +97,8 @@ async fn earliest_returned(reader: &mut Evaluator<'_>, decider: BureauNumber) ->
         .filter(|leaf| follow_up.decisions(*leaf, &[]).iter().any(|decision| may_return(leaf, decision)))
         .collect();
 
-    let records = reader.get_all(leaves).await?;
-    let views = reader.views(&records).await?;
+    let records = evaluator.get_all(leaves).await?;
+    let views = evaluator.views(&records).await?;
 
     let findings = views.iter().flat_map(|view| &view.findings);
     let returned = findings.filter(|finding| finding.returns_to() == Some(decider.0));

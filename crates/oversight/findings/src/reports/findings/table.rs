@@ -33,9 +33,6 @@ impl Findings {
 
     /// Visits the lines of a table. A use that both sides show has one line. So have the missing reports of a
     /// pair of bureaus, since a consumer without a gateway lacks one for every call.
-    ///
-    /// # Errors
-    /// The first error of `visit`, or of the temporary file.
     pub fn each_line<E: From<Error>>(
         &self,
         mut visit: impl FnMut(Vec<String>) -> Result<(), E>,

@@ -52,8 +52,8 @@ impl<'a> LastUses<'a> {
         *last = (*last).max(Some(Use { at_ms, leaf: leaf.0, submitter: user.submitter }));
     }
 
-    /// Adds the uses that touch some days. The reader must cover all time.
-    pub(super) async fn read(&mut self, reader: &mut Evaluator<'_>, days: Days) -> Result<()> {
+    /// Adds the uses that touch some days. The evaluator must cover all time.
+    pub(super) async fn read(&mut self, evaluator: &mut Evaluator<'_>, days: Days) -> Result<()> {
         let mut add = |found: &LedgerRecord, view: View, context: &Context| {
             if let Some((user, claimed)) = User::of(found, &view)
                 && let Some(within) = self.window.overlap(&claimed)
@@ -65,17 +65,17 @@ impl<'a> LastUses<'a> {
         };
 
         let question: Question = on_days(days, &USES);
-        let moved = reader.moved_into(on_days(days.possible_starts(), &[]).occurred);
+        let moved = evaluator.moved_into(on_days(days.possible_starts(), &[]).occurred);
 
         let mut deferred = Deferred::new();
-        let context = &mut reader.context;
+        let context = &mut evaluator.context;
         let mut visit = |found: &LedgerRecord| {
             deferred.view(found, context)?.map_or(Ok(()), |view| add(found, view, context))
         };
-        scan_until(reader.source, question, reader.basis.end, &mut visit).await?;
-        get_each(reader.source, moved, &mut visit).await?;
+        scan_until(evaluator.source, question, evaluator.basis.end, &mut visit).await?;
+        get_each(evaluator.source, moved, &mut visit).await?;
 
-        reader.finish(deferred, add).await
+        evaluator.finish(deferred, add).await
     }
 
     /// Only each day's last uses are known. This returns the days that must still be read, because the window

@@ -111,6 +111,7 @@ pub struct Uses(pub BTreeMap<(User, Option<LeafIndex>), Latest>);
 summed!(Uses { 0 });
 
 impl Uses {
+    /// Notes a record, if it reports a use.
     pub fn add(&mut self, found: &LedgerRecord, view: &View, now: UnixMillis) {
         let Some((user, claimed)) = User::of(found, view) else { return };
 
