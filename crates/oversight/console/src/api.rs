@@ -19,7 +19,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::console::Staff;
-use crate::failure::Failure;
+use crate::failure::{Failure, FailureClass};
 use crate::store::SharedStore;
 use crate::{assets, gzip, results, sharing};
 
@@ -123,8 +123,13 @@ async fn members(State(api): Shared) -> Result<Response, Failure> {
 }
 
 async fn relay(State(api): Shared, Path(name): Path<String>, request: Bytes) -> Result<Bytes, Failure> {
-    let unknown =
-        || Failure::new(StatusCode::NOT_FOUND, "not_found", format!("the explorer does not relay {name:?}"));
+    let unknown = || {
+        Failure::new(
+            StatusCode::NOT_FOUND,
+            FailureClass::NotFound,
+            format!("the explorer does not relay {name:?}"),
+        )
+    };
     Ok(api.client.read_raw(RawRead::named(&name).ok_or_else(unknown)?, request).await?)
 }
 

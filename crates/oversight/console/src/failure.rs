@@ -10,8 +10,70 @@ use serde::Serialize;
 
 use crate::Error;
 
-/// The code of a refusal or a warning for which the page has no text of its own. It shows the English one.
-pub(crate) const UNWORDED: &str = "unworded";
+/// What sort of failure it is. The first six are those of the command line's exit codes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum FailureClass {
+    Malformed,
+    NotPermitted,
+    NotFound,
+    Unavailable,
+    Tampered,
+    Other,
+    /// The person must change something, which a [`Code`] names.
+    Refused,
+    /// The request is too large, or is not from the console's page behind its proxy.
+    Request,
+    /// The console's settings file cannot be read.
+    Settings,
+    /// The person has no role.
+    Unlisted,
+    /// The person makes too many calls.
+    Rate,
+    /// The store is being filled.
+    Filling,
+}
+
+/// Why a call is refused. `explorer/src/text/refusals.ts` has a text for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Code {
+    Busy,
+    Changed,
+    Expired,
+    InvalidItems,
+    InvalidNumber,
+    InvalidPerson,
+    InvalidText,
+    LongBasis,
+    LongPurpose,
+    LongText,
+    LongTitle,
+    NoKey,
+    NoPurpose,
+    NoRole,
+    NoText,
+    NoTitle,
+    NotOwnGrant,
+    NotSupervisor,
+    OldRules,
+    PersonalData,
+    Timeout,
+    UnknownId,
+    WrongNumber,
+    /// The page has no text of its own, and shows the English one.
+    Unworded,
+    #[serde(untagged)]
+    Findings(muniment_findings::RefusalCode),
+    #[serde(untagged)]
+    Sharing(muniment_sharing::RefusalCode),
+}
+
+impl From<muniment_findings::RefusalCode> for Code {
+    fn from(code: muniment_findings::RefusalCode) -> Self {
+        Self::Findings(code)
+    }
+}
 
 /// Whether a confirmation that failed has left records in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -26,12 +88,12 @@ pub(crate) enum Recorded {
 pub(crate) struct Problem {
     #[serde(skip)]
     status: StatusCode,
-    pub(crate) class: &'static str,
+    pub(crate) class: FailureClass,
     pub(crate) reason: Option<&'static str>,
     pub(crate) message: String,
     advice: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) code: Option<&'static str>,
+    pub(crate) code: Option<Code>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) leaves: Vec<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -49,7 +111,7 @@ pub(crate) struct Problem {
 pub(crate) struct Failure(pub(crate) Box<Problem>);
 
 impl Failure {
-    pub(crate) fn new(status: StatusCode, class: &'static str, message: impl Into<String>) -> Self {
+    pub(crate) fn new(status: StatusCode, class: FailureClass, message: impl Into<String>) -> Self {
         Self(Box::new(Problem {
             status,
             class,
@@ -64,13 +126,15 @@ impl Failure {
         }))
     }
 
-    pub(crate) fn refused(code: &'static str, message: impl Into<String>) -> Self {
+    pub(crate) fn refused(code: impl Into<Code>, message: impl Into<String>) -> Self {
+        let code = code.into();
         let status = match code {
-            "no_role" => StatusCode::FORBIDDEN,
-            "busy" => StatusCode::TOO_MANY_REQUESTS,
+            Code::NoRole => StatusCode::FORBIDDEN,
+            Code::Busy => StatusCode::TOO_MANY_REQUESTS,
             _ => StatusCode::CONFLICT,
         };
-        let mut failure = Self::new(status, "refused", message);
+
+        let mut failure = Self::new(status, FailureClass::Refused, message);
         failure.0.code = Some(code);
         failure
     }
@@ -84,15 +148,14 @@ impl Failure {
         Self::of_class(Class::Other, console::describe(error))
     }
 
-    /// The classes are those of the command line's exit codes.
     fn of_class(class: Class, message: String) -> Self {
         let (status, class) = match class {
-            Class::Malformed => (StatusCode::BAD_REQUEST, "malformed"),
-            Class::NotPermitted => (StatusCode::FORBIDDEN, "not_permitted"),
-            Class::NotFound => (StatusCode::NOT_FOUND, "not_found"),
-            Class::Unavailable => (StatusCode::SERVICE_UNAVAILABLE, "unavailable"),
-            Class::Tampered => (StatusCode::BAD_GATEWAY, "tampered"),
-            Class::Other | Class::Conflict => (StatusCode::BAD_GATEWAY, "other"),
+            Class::Malformed => (StatusCode::BAD_REQUEST, FailureClass::Malformed),
+            Class::NotPermitted => (StatusCode::FORBIDDEN, FailureClass::NotPermitted),
+            Class::NotFound => (StatusCode::NOT_FOUND, FailureClass::NotFound),
+            Class::Unavailable => (StatusCode::SERVICE_UNAVAILABLE, FailureClass::Unavailable),
+            Class::Tampered => (StatusCode::BAD_GATEWAY, FailureClass::Tampered),
+            Class::Other | Class::Conflict => (StatusCode::BAD_GATEWAY, FailureClass::Other),
         };
         Self::new(status, class, message)
     }
@@ -102,7 +165,7 @@ impl From<muniment_reader::Error> for Failure {
     fn from(error: muniment_reader::Error) -> Self {
         let message = console::describe(&error);
         if let muniment_reader::Error::OldRules { .. } = error {
-            return Self::refused("old_rules", message);
+            return Self::refused(Code::OldRules, message);
         }
 
         let mut failure = Self::of_class(error.class(), message);
@@ -136,7 +199,7 @@ impl From<muniment_sharing::Error> for Failure {
         match error {
             muniment_sharing::Error::Read(error) => error.into(),
             muniment_sharing::Error::Refused(refusal) => {
-                Self::refused(refusal.code.unwrap_or(UNWORDED), refusal.to_string())
+                Self::refused(refusal.code.map_or(Code::Unworded, Code::Sharing), refusal.to_string())
             }
             muniment_sharing::Error::Unreadable(message) => Self::of_class(Class::Other, message),
         }

@@ -28,7 +28,7 @@ use serde_json::{Value, json};
 pub(crate) use self::json::last_leaf;
 use self::rows::Rows;
 use crate::api::{Api, Shared, respond};
-use crate::failure::{Failure, invalid};
+use crate::failure::{Code, Failure, invalid};
 
 /// A search of the catalogue gives so many entries.
 const ENTRIES_MAX: usize = 100;
@@ -223,7 +223,7 @@ async fn waiting(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
 async fn licence(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let issuer = sharing.sought_party(&request.issuer)?;
-    let number: Number = request.number.parse().map_err(|why| Failure::refused("invalid_number", why))?;
+    let number: Number = request.number.parse().map_err(|why| Failure::refused(Code::InvalidNumber, why))?;
 
     let mut result =
         json!({"number": number.preferred(), "status": LicenceStatus::Unknown.name(), "terms": []});

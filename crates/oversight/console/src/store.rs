@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::api::Api;
-use crate::failure::Failure;
+use crate::failure::{Failure, FailureClass};
 
 /// With fewer leaves, a direct read takes a second or two.
 const LARGE_TREE_SIZE: u64 = 20_000;
@@ -97,7 +97,7 @@ impl SharedStore {
 
         let mut failure = Failure::new(
             StatusCode::SERVICE_UNAVAILABLE,
-            "filling",
+            FailureClass::Filling,
             "the store is being filled: try again later",
         );
         failure.0.progress = progress;

@@ -10,7 +10,7 @@ use muniment_core::v1::{CaseClosed, Leaf, Record};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
 use muniment_reader::Result;
 
-use crate::error::{Refusal, RequestError};
+use crate::error::{Refusal, RefusalCode, RequestError};
 use crate::finding::Finding;
 use crate::follow_up::{Case, CaseState};
 use crate::packed;
@@ -75,7 +75,11 @@ impl Evaluator<'_> {
     /// If the caller can read none there.
     pub fn case(&self, leaf: LeafIndex) -> Result<&Case, Refusal> {
         let what = || format!("leaf {leaf} is no case that you may read: see `muniment case list`");
-        self.context.follow_up.cases.get(&leaf).ok_or_else(|| Refusal::new("no_case", &[leaf], what()))
+        self.context
+            .follow_up
+            .cases
+            .get(&leaf)
+            .ok_or_else(|| Refusal::new(RefusalCode::NoCase, &[leaf], what()))
     }
 
     /// The upheld cases whose closings a case's closing replaces, as far as their records are the same.
@@ -133,12 +137,12 @@ impl Evaluator<'_> {
     ) -> Result<(Record, bool), RequestError> {
         if leaves.len() > REPEATED_MAX {
             let what = format!("a case has at most {REPEATED_MAX} records: open several");
-            return Err(Refusal::new("too_many_records", &[], what).into());
+            return Err(Refusal::new(RefusalCode::TooManyRecords, &[], what).into());
         }
         // Otherwise the record would be a private case, which the accused cannot read.
         if CaseGround::parse(&ground.to_string()).is_none() {
             let what = "the deadline is after the year 9999 in UTC: give an earlier one".to_owned();
-            return Err(Refusal::new("past_deadline", &[], what).into());
+            return Err(Refusal::new(RefusalCode::PastDeadline, &[], what).into());
         }
         let (records, accused) = (self.get_all(leaves.iter().copied()).await?, ground.bureau.0);
         self.read_cited(&records).await?;
@@ -149,7 +153,7 @@ impl Evaluator<'_> {
             let what = format!(
                 "leaf {leaf} is no record of {name}, and names none of its parties: check the leaf and --against"
             );
-            return Err(Refusal::new("not_concerned", &[leaf], what).into());
+            return Err(Refusal::new(RefusalCode::NotConcerned, &[leaf], what).into());
         }
         let caller = self.source.caller().map_or(0, |it| it.0);
         let is_party = caller == accused || records.iter().any(|found| self.context.is_party(caller, found));
@@ -171,7 +175,7 @@ impl Evaluator<'_> {
         let case = self.case(leaf)?;
         if let Some(closing) = case.closing_in_words() {
             let what = format!("case {leaf} is closed already, {closing}. To decide again, open a new one");
-            return Err(Refusal::new("closed", &[leaf], what).into());
+            return Err(Refusal::new(RefusalCode::Closed, &[leaf], what).into());
         }
         let (references, uncovered) = match case.accused().filter(|_| outcome == v1::Result::Upheld) {
             Some(accused) => {
@@ -210,7 +214,7 @@ impl Evaluator<'_> {
             let what = format!(
                 "the claims have over {REPEATED_MAX} corrections, which no closing can cover: open a case about fewer"
             );
-            return Err(Refusal::new("too_many_corrections", &[], what));
+            return Err(Refusal::new(RefusalCode::TooManyCorrections, &[], what));
         }
         let mut uncovered = Vec::new();
         for found in own {

@@ -84,7 +84,7 @@ use std::ops::Range;
 use muniment_core::UnixMillis;
 
 pub use cases::AwaitingCase;
-pub use error::{Refusal, RequestError};
+pub use error::{Refusal, RefusalCode, RequestError};
 pub use exchanges::{By, Line};
 pub use figures::{Audience, Figures, Section, Table, is_counted};
 pub use finding::{Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, State};

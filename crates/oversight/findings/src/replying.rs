@@ -11,7 +11,7 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_reader::{Error, Result};
 
 use crate::ALWAYS;
-use crate::error::{Refusal, RequestError};
+use crate::error::{Refusal, RefusalCode, RequestError};
 use crate::finding::{Finding, State};
 use crate::follow_up::Decision;
 use crate::read::Evaluator;
@@ -142,7 +142,7 @@ impl Replying {
         let such = if selection.types.is_empty() && selection.claimant.is_none() { "" } else { "such " };
         match types.len() {
             0 => Err(Refusal::new(
-                "no_finding",
+                RefusalCode::NoFinding,
                 &[leaf],
                 format!(
                     "leaf {leaf} has no {such}finding that concerns {name}, and is no case against it: see `muniment \
@@ -150,7 +150,7 @@ impl Replying {
                 ),
             )),
             2.. if self.answer == Answer::Accept && selection.types.is_empty() => Err(Refusal::new(
-                "several_types",
+                RefusalCode::SeveralTypes,
                 &[leaf],
                 format!(
                     "leaf {leaf} has the findings {}: name those that you accept with --type",
@@ -174,7 +174,7 @@ impl Replying {
             let what = format!(
                 "case {leaf} is not against {name}, and only the accused can reply: see `muniment case list`"
             );
-            return Err(Refusal::new("not_accused", &[leaf], what).into());
+            return Err(Refusal::new(RefusalCode::NotAccused, &[leaf], what).into());
         };
 
         let selects_other_type = selection.types.iter().any(|selected| *selected != kind);
@@ -183,7 +183,7 @@ impl Replying {
                 "case {leaf} is about {} as a whole: leave out the filters, or name its records",
                 kind.label()
             );
-            return Err(Refusal::new("case_as_whole", &[leaf], what).into());
+            return Err(Refusal::new(RefusalCode::CaseAsWhole, &[leaf], what).into());
         }
         let (mut references, mut accepted) = (BTreeSet::new(), Vec::new());
         let mut corrected = BTreeMap::new();
@@ -333,7 +333,7 @@ impl Replying {
         match standing.iter().find(|it| it.is_replaced_by(leaf, &last, through)) {
             None => Ok(last),
             Some(it) => Err(Refusal::new(
-                "accepted",
+                RefusalCode::Accepted,
                 &[leaf, it.leaf],
                 format!(
                     "you accepted leaf {leaf} in leaf {}: add --retract to take that back, or accept it again with \
@@ -396,7 +396,7 @@ fn is_selected(finding: &Finding, selection: &Selection) -> bool {
 fn checked(leaf: LeafIndex, corrections: BTreeSet<LeafIndex>) -> Result<BTreeSet<LeafIndex>, Refusal> {
     if corrections.len() > REPEATED_MAX {
         return Err(Refusal::new(
-            "too_many_corrections",
+            RefusalCode::TooManyCorrections,
             &[leaf],
             format!(
                 "accepting leaf {leaf} would cover over {REPEATED_MAX} corrections, which no record can: explain it instead"
@@ -420,7 +420,7 @@ pub(crate) fn check_seen(
         "{}: read each with `muniment record explain`, and add --corrections-until {last} to include that",
         named.join(", ")
     );
-    Err(Refusal::new("corrected", &Vec::from_iter(unseen.keys().chain([last]).copied()), what))
+    Err(Refusal::new(RefusalCode::Corrected, &Vec::from_iter(unseen.keys().chain([last]).copied()), what))
 }
 
 impl Evaluator<'_> {

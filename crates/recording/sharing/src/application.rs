@@ -17,7 +17,7 @@ use crate::catalogue::Entry;
 use crate::choices::Choices;
 use crate::history::{body, misfiled};
 use crate::pages::Pages;
-use crate::{Error, Event, Result, Sharing};
+use crate::{Error, Event, RefusalCode, Result, Sharing};
 
 /// An application as it is now.
 #[derive(Clone, Debug)]
@@ -171,7 +171,7 @@ impl Sharing<'_> {
 
         let unknown = || {
             Unknown.coded(
-                "no_application",
+                RefusalCode::NoApplication,
                 "your bureau has no such application: see `muniment application list`",
             )
         };

@@ -2,6 +2,7 @@
 
 use muniment_client::Class;
 use muniment_io::UsageError;
+use serde::Serialize;
 
 /// The result of drafting or of a search.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -56,7 +57,7 @@ impl From<UsageError> for Error {
 pub struct Refusal {
     class: Class,
     /// Names the reason, for a program that words it in another language. Rare reasons have none.
-    pub code: Option<&'static str>,
+    pub code: Option<RefusalCode>,
     message: String,
 }
 
@@ -89,7 +90,59 @@ impl RefusalKind {
     }
 
     /// As [`Self::because`], with a [`Refusal::code`].
-    pub fn coded(self, code: &'static str, message: impl Into<String>) -> Error {
+    pub fn coded(self, code: RefusalCode, message: impl Into<String>) -> Error {
         Refusal { class: self.class(), code: Some(code), message: message.into() }.into()
     }
+}
+
+/// The reason for a [`Refusal`]. `explorer/src/text/refusals.ts` has a text for each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RefusalCode {
+    /// Only another bureau can do it.
+    NotEntitled,
+    /// A name or a text is not valid in a record.
+    InvalidName,
+    /// No bureau or party has the name.
+    NoParty,
+    /// Several have it.
+    AmbiguousParty,
+    /// The catalogue has no such data set.
+    NoDataSet,
+    /// The data set has no single item of that name.
+    NoItem,
+    /// The data set's code is in use.
+    CodeTaken,
+    /// The data set was withdrawn from the catalogue.
+    Withdrawn,
+    /// The catalogue says that the data set is not shared.
+    NotShared,
+    /// The record would change nothing.
+    Unchanged,
+    /// The period ends before it begins.
+    WrongPeriod,
+    /// The data sets cannot be asked of one other provider.
+    WrongProvider,
+    /// The grantee is the grantor.
+    OwnData,
+    /// No application matches.
+    NoApplication,
+    /// The same application is waiting.
+    AlreadyApplied,
+    /// The application, objection or recall has had its answer.
+    Decided,
+    /// No grant matches.
+    NoGrant,
+    /// The same terms are granted already.
+    AlreadyGranted,
+    /// An amendment is scheduled for a later time.
+    AmendedLater,
+    /// The grant is suspended already.
+    Suspended,
+    /// It has no suspension to end.
+    NotSuspended,
+    /// It is scheduled to resume at a later time.
+    ResumesLater,
+    /// It is revoked already.
+    Revoked,
 }

@@ -19,7 +19,7 @@ use crate::RefusalKind::{Invalid, Unknown};
 use crate::catalogue::ensure_shared;
 use crate::choices::Choices;
 use crate::history::{body, misfiled, records};
-use crate::{Error, Event, Result, Sharing};
+use crate::{Error, Event, RefusalCode, Result, Sharing};
 
 /// A grant as it is now.
 #[derive(Clone, Debug)]
@@ -186,7 +186,7 @@ impl Sharing<'_> {
 
         let unknown = || {
             Unknown.coded(
-                "no_grant",
+                RefusalCode::NoGrant,
                 "your bureau has no such grant: see `muniment authorisation list --given` or `--held`",
             )
         };

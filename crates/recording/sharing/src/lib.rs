@@ -43,8 +43,8 @@ pub mod waiting;
 mod warning;
 
 pub use draft::Draft;
-pub use error::{Error, Refusal, RefusalKind, Result};
+pub use error::{Error, Refusal, RefusalCode, RefusalKind, Result};
 pub use history::Event;
 pub use shares::Shares;
 pub use sharing::Sharing;
-pub use warning::{Warning, Warnings};
+pub use warning::{Warning, WarningCode, Warnings};

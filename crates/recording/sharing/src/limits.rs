@@ -6,7 +6,7 @@ use muniment_core::limits::IDENTIFIER_BYTES_MAX;
 use muniment_core::spelling;
 
 use crate::RefusalKind::{Conflict, Invalid};
-use crate::Result;
+use crate::{RefusalCode, Result};
 
 /// The most data sets of an application or a grant.
 pub(crate) const DATA_SETS_MAX: usize = 8;
@@ -23,7 +23,7 @@ pub(crate) fn ensure_short(noun: &str, typed: &str) -> Result<()> {
     }
 
     Err(Invalid.coded(
-        "invalid_name",
+        RefusalCode::InvalidName,
         format!(
             "the name of the {noun} has {bytes} bytes, at most {IDENTIFIER_BYTES_MAX} are allowed: check it"
         ),

@@ -9,7 +9,7 @@ use muniment_core::{BureauNumber, spelling};
 
 use crate::RefusalKind::{Invalid, Unknown};
 use crate::limits::ensure_short;
-use crate::{Error, Result, Sharing};
+use crate::{Error, RefusalCode, Result, Sharing};
 
 /// The least similarity of a suggested name, from 0 to 1.
 const SIMILARITY_MIN: f64 = 0.5;
@@ -46,7 +46,7 @@ impl Sharing<'_> {
             [] => Err(self.unknown_party(typed)),
             [code] => Ok(code.clone()),
             several => Err(Invalid.coded(
-                "ambiguous_party",
+                RefusalCode::AmbiguousParty,
                 format!("{typed:?} is ambiguous: give one of {}", several.join(", ")),
             )),
         }
@@ -105,7 +105,7 @@ impl Sharing<'_> {
         let may_be_unlisted = typed.contains(':') && !is_bureau_code(typed);
         let remedy =
             if may_be_unlisted { " If it is right, but on no bureau's list, add --unlisted" } else { "" };
-        Unknown.coded("no_party", format!("no bureau or party is called {typed:?}: {hint}{remedy}"))
+        Unknown.coded(RefusalCode::NoParty, format!("no bureau or party is called {typed:?}: {hint}{remedy}"))
     }
 
     fn named_bureau(&self, typed: &str) -> Option<BureauNumber> {
@@ -144,8 +144,9 @@ impl Sharing<'_> {
 
 /// The spellings that a typed `SCHEME:VALUE` may have in records, the likeliest first.
 pub(crate) fn spellings(typed: &str) -> Result<Vec<String>> {
-    spelling::spellings(typed)
-        .map_err(|error| Invalid.coded("invalid_name", format!("{typed:?} is no valid name: {error}")))
+    spelling::spellings(typed).map_err(|error| {
+        Invalid.coded(RefusalCode::InvalidName, format!("{typed:?} is no valid name: {error}"))
+    })
 }
 
 /// Typed codes, such as purposes, as a record lists them.

@@ -14,7 +14,7 @@ use crate::RefusalKind::{Conflict, Invalid, Unknown};
 use crate::application::{Application, ApplicationFilter};
 use crate::grant::GrantFilter;
 use crate::history::{body, misfiled, records};
-use crate::{Draft, Result, Sharing};
+use crate::{Draft, RefusalCode, Result, Sharing};
 
 /// An objection.
 #[derive(Clone, Debug)]
@@ -169,7 +169,9 @@ impl Sharing<'_> {
 
         self.ensure_is(*provider_bureau, "answer this objection")?;
         if *is_closed {
-            return Err(Conflict.coded("decided", format!("objection {} is answered already", first.leaf)));
+            return Err(
+                Conflict.coded(RefusalCode::Decided, format!("objection {} is answered already", first.leaf))
+            );
         }
 
         let answered = ObjectionAnswered {

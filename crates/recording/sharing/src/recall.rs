@@ -9,7 +9,7 @@ use muniment_proto::v1::ListDossiersRequest;
 use crate::RefusalKind::{Conflict, Unknown};
 use crate::grant::{Grant, GrantFilter};
 use crate::history::{body, misfiled, records};
-use crate::{Draft, Result, Sharing};
+use crate::{Draft, RefusalCode, Result, Sharing};
 
 pub(crate) struct Recall {
     pub(crate) grant: LeafIndex,
@@ -83,7 +83,7 @@ impl Sharing<'_> {
         let dossier = &recall.dossier;
         self.ensure_is(dossier.consumer_bureau.or(dossier.provider_bureau), "confirm this recall")?;
         if dossier.is_closed {
-            return Err(Conflict.coded("decided", format!("recall {leaf} is confirmed already")));
+            return Err(Conflict.coded(RefusalCode::Decided, format!("recall {leaf} is confirmed already")));
         }
 
         let withheld = || {

@@ -8,7 +8,7 @@ use muniment_proto::header::Freshness;
 use muniment_reader::{Bureaus, Parties};
 
 use crate::RefusalKind::{Invalid, NotPermitted};
-use crate::Result;
+use crate::{RefusalCode, Result};
 
 /// A connection with the ledger's names. Open one for each command or request.
 #[derive(Debug)]
@@ -69,6 +69,6 @@ impl<'a> Sharing<'a> {
         }
 
         let name = entitled.map_or_else(|| "its own bureau".to_owned(), |bureau| self.bureaus.name(bureau));
-        Err(NotPermitted.coded("not_entitled", format!("only {name} can {action}")))
+        Err(NotPermitted.coded(RefusalCode::NotEntitled, format!("only {name} can {action}")))
     }
 }

@@ -1,6 +1,7 @@
 //! Consequences of a draft that its author may not expect.
 
 use muniment_core::LeafIndex;
+use serde::Serialize;
 
 /// One consequence.
 #[derive(Clone, Debug)]
@@ -8,13 +9,31 @@ pub struct Warning {
     /// What it is, in English.
     pub text: String,
     /// Names it, for a program that words it in another language. Rare ones have none.
-    pub code: Option<&'static str>,
+    pub code: Option<WarningCode>,
     /// The grants or applications that the text names.
     pub leaves: Vec<LeafIndex>,
 }
 
+/// The name of a [`Warning`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum WarningCode {
+    /// The change takes effect in the past.
+    Backdated,
+    /// The grant's end is in the past.
+    Expired,
+    /// Another grant between the same parties overlaps it.
+    Parallel,
+    /// An application for the same data still waits for its answer.
+    StillWaits,
+    /// Grants or applications depend on the data set.
+    EndsSharing,
+    /// The applicant is on no bureau's party list.
+    UnlistedApplicant,
+}
+
 impl Warning {
-    pub(crate) fn coded(code: &'static str, text: impl Into<String>) -> Self {
+    pub(crate) fn coded(code: WarningCode, text: impl Into<String>) -> Self {
         Self { code: Some(code), ..Self::from(text.into()) }
     }
 

@@ -10,12 +10,13 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use futures::StreamExt as _;
+use muniment_findings::RefusalCode;
 use serde::Serialize;
 
 use super::limits::{BODY_BYTES_MAX, Rate};
 use super::settings::{Role, Settings, is_subject};
 use super::{Console, Login, Shared};
-use crate::failure::{Failure, Problem};
+use crate::failure::{Code, Failure, FailureClass, Problem};
 
 const USER: &str = "x-forwarded-user";
 /// Another site's page cannot send a header of its choice without CORS.
@@ -79,7 +80,7 @@ impl Staff {
 
     pub(super) fn need(&self, role: Role) -> Result<(), Failure> {
         let what = || format!("this needs the role {}", serde_json::json!(role));
-        self.roles.contains(&role).then_some(()).ok_or_else(|| Failure::refused("no_role", what()))
+        self.roles.contains(&role).then_some(()).ok_or_else(|| Failure::refused(Code::NoRole, what()))
     }
 }
 
@@ -90,7 +91,7 @@ fn only<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 }
 
 fn wrong(what: impl Into<String>) -> Failure {
-    Failure::new(StatusCode::FORBIDDEN, "request", what)
+    Failure::new(StatusCode::FORBIDDEN, FailureClass::Request, what)
 }
 
 /// A header's value for a message. The caller chooses it and the log gets it, so it is cut and escaped.
@@ -127,14 +128,15 @@ fn check_address(settings: &Settings, headers: &HeaderMap) -> Result<(), Failure
 /// The file is read for each call, so that a removal works at once.
 fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<Staff, Failure> {
     let mut settings = Settings::read(file)
-        .map_err(|error| Failure::new(StatusCode::SERVICE_UNAVAILABLE, "settings", error.0))?;
+        .map_err(|error| Failure::new(StatusCode::SERVICE_UNAVAILABLE, FailureClass::Settings, error.0))?;
     check_address(&settings, headers)?;
     if only(headers, OWN_PAGE).is_none() {
         return Err(wrong(format!("the header {OWN_PAGE} is missing: load the page again")));
     }
     let roles = settings.staff.remove(subject).unwrap_or_default();
     if roles.is_empty() {
-        let mut failure = Failure::new(StatusCode::FORBIDDEN, "unlisted", "this person has no role");
+        let mut failure =
+            Failure::new(StatusCode::FORBIDDEN, FailureClass::Unlisted, "this person has no role");
         failure.0.subject = Some(subject.to_owned());
         return Err(failure);
     }
@@ -174,7 +176,8 @@ async fn call(console: &Console, subject: &str, request: Request, next: Next) ->
     let stated_bytes = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
     let body_bytes = stated_bytes.map_or(BODY_BYTES_MAX, |bytes| bytes.min(BODY_BYTES_MAX));
 
-    let too_many = || Failure::new(StatusCode::TOO_MANY_REQUESTS, "rate", "too many calls: wait a minute");
+    let too_many =
+        || Failure::new(StatusCode::TOO_MANY_REQUESTS, FailureClass::Rate, "too many calls: wait a minute");
     let room = console.limits.take(staff.is_ok().then_some(subject), rate, Instant::now());
     let entered = room.ok_or_else(too_many).and_then(|room| {
         head.extensions.insert(staff?);
@@ -212,21 +215,34 @@ async fn discard(body: Body) -> Result<(), Failure> {
 
 fn too_large() -> Failure {
     let what = format!("a request has at most {BODY_BYTES_MAX} bytes");
-    Failure::new(StatusCode::PAYLOAD_TOO_LARGE, "request", what)
+    Failure::new(StatusCode::PAYLOAD_TOO_LARGE, FailureClass::Request, what)
 }
 
 fn log(console: &Console, subject: &str, route: &str, problem: &Problem) {
     let Problem { class, code, reason, recorded, message, .. } = problem;
-    // Pages ask for many things that do not exist, and calls beyond the rate would fill the log.
-    if *class == "not_found" || *class == "rate" && !console.limits.is_log_due(Instant::now()) {
-        return;
-    }
-    // The other messages may quote what the person sent.
-    let is_for_operator = ["settings", "request", "unavailable", "tampered", "other"].contains(class);
-    let detail =
-        (is_for_operator || matches!(code, Some("no_key" | "no_subject_keys"))).then_some(message.as_str());
-    let (tag, recorded) = (console.logged(subject), recorded.map(tracing::field::debug));
-    tracing::warn!(%tag, route, class, code, reason, recorded, detail, "refused");
+
+    let is_for_operator = match class {
+        // Pages ask for many things that do not exist, and calls beyond the rate would fill the log.
+        FailureClass::NotFound => return,
+        FailureClass::Rate if !console.limits.is_log_due(Instant::now()) => return,
+        FailureClass::Settings
+        | FailureClass::Request
+        | FailureClass::Unavailable
+        | FailureClass::Tampered
+        | FailureClass::Other => true,
+        // The other messages may quote what the person sent.
+        _ => matches!(code, Some(Code::NoKey | Code::Findings(RefusalCode::NoSubjectKeys))),
+    };
+    let detail = is_for_operator.then_some(message.as_str());
+
+    let tag = console.logged(subject);
+    let recorded = recorded.map(tracing::field::debug);
+    tracing::warn!(%tag, route, class = name(class), code = name(code), reason, recorded, detail, "refused");
+}
+
+/// An enum's name in JSON. `None` for an empty option.
+fn name(value: &impl Serialize) -> Option<String> {
+    serde_json::to_value(value).ok()?.as_str().map(str::to_owned)
 }
 
 #[cfg(test)]

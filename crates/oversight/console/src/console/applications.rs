@@ -9,7 +9,7 @@ use super::Console;
 use super::prepare::{Action, Plan, Readers, words};
 use super::settings::Role;
 use super::terms::Terms;
-use crate::failure::Failure;
+use crate::failure::{Code, Failure};
 
 async fn find(sharing: &Sharing<'_>, leaf: u64) -> Result<Application, Failure> {
     let filter = ApplicationFilter { leaf: Some(LeafIndex(leaf)), ..ApplicationFilter::default() };
@@ -44,7 +44,7 @@ impl Action for Apply {
             ..Request::default()
         };
         if request.purposes.is_empty() {
-            return Err(Failure::refused("no_purpose", "an application needs a purpose"));
+            return Err(Failure::refused(Code::NoPurpose, "an application needs a purpose"));
         }
 
         let sharing = console.api.sharing().await?;

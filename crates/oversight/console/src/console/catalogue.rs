@@ -10,7 +10,7 @@ use serde::Deserialize;
 use super::Console;
 use super::prepare::{Action, Plan, Readers, check_seen, short_words, words};
 use super::settings::Role;
-use crate::failure::{Failure, invalid};
+use crate::failure::{Code, Failure, invalid};
 
 const TITLE_BYTES_MAX: usize = 256;
 const ITEM_CODE_BYTES_MAX: usize = 64;
@@ -36,17 +36,17 @@ struct TypedItem {
 
 impl TypedItem {
     fn to_item(&self) -> Result<Item, Failure> {
-        let code = short_words(&self.code, ITEM_CODE_BYTES_MAX, "invalid_items")?;
-        let name = short_words(&self.name, ITEM_NAME_BYTES_MAX, "invalid_items")?;
+        let code = short_words(&self.code, ITEM_CODE_BYTES_MAX, Code::InvalidItems)?;
+        let name = short_words(&self.name, ITEM_NAME_BYTES_MAX, Code::InvalidItems)?;
         Ok(Item { code: spelling::text(&code).into_owned(), name, ..Item::default() })
     }
 }
 
 impl Described {
     fn into_description(self) -> Result<Description, Failure> {
-        let title = short_words(&self.title, TITLE_BYTES_MAX, "long_title")?;
+        let title = short_words(&self.title, TITLE_BYTES_MAX, Code::LongTitle)?;
         if title.is_empty() {
-            return Err(Failure::refused("no_title", "an entry needs a title"));
+            return Err(Failure::refused(Code::NoTitle, "an entry needs a title"));
         }
 
         let share_class = ShareClass::from_str_name(&format!("SHARE_CLASS_{}", self.share_class));
@@ -55,7 +55,7 @@ impl Described {
         let items = self.items.iter().map(TypedItem::to_item).collect::<Result<Vec<_>, _>>()?;
         let codes: BTreeSet<&str> = items.iter().map(|item| item.code.as_str()).collect();
         if codes.len() < items.len() || codes.contains("") {
-            return Err(Failure::refused("invalid_items", "each item needs a code of its own"));
+            return Err(Failure::refused(Code::InvalidItems, "each item needs a code of its own"));
         }
 
         Ok(Description {

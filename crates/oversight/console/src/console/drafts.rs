@@ -9,7 +9,7 @@ use muniment_core::LeafIndex;
 
 use super::access::Staff;
 use super::settings::Role;
-use crate::failure::{Failure, Recorded};
+use crate::failure::{Code, Failure, Recorded};
 
 /// The time for the first confirmation.
 const CONFIRM_WITHIN: Duration = Duration::from_secs(120);
@@ -72,17 +72,17 @@ impl Drafts {
         // Another person's ID gets the same response as none.
         let draft = self.0.iter_mut().find(|it| it.write.subject == staff.subject && it.id == id);
         let draft = draft
-            .ok_or_else(|| Failure::refused("unknown_id", "the console knows no such write of yours"))?;
+            .ok_or_else(|| Failure::refused(Code::UnknownId, "the console knows no such write of yours"))?;
         staff.need(draft.write.role)?;
         let (write, refused) =
             (Arc::clone(&draft.write), |code, what| Failure::refused(code, what).with_recorded(Recorded::No));
         match draft.stage {
             Stage::Confirmed => return Ok(write),
             Stage::Overtaken => {
-                return Err(refused("changed", "another write about the same record came first"));
+                return Err(refused(Code::Changed, "another write about the same record came first"));
             }
             Stage::Prepared if now.duration_since(draft.prepared_at) > CONFIRM_WITHIN => {
-                return Err(refused("expired", "it was prepared over two minutes ago: review it again"));
+                return Err(refused(Code::Expired, "it was prepared over two minutes ago: review it again"));
             }
             Stage::Prepared => draft.stage = Stage::Confirmed,
         }
@@ -116,7 +116,7 @@ mod tests {
         let mut code =
             |id, seconds| drafts.confirm(id, &staff, start + Duration::from_secs(seconds)).err()?.0.code;
         assert_eq!(code("early", 120), None);
-        assert_eq!(code("late", 121), Some("expired"));
+        assert_eq!(code("late", 121), Some(Code::Expired));
         assert_eq!(code("early", 3_600), None);
     }
 

@@ -28,7 +28,7 @@ use tokio::sync::oneshot;
 use super::access::Staff;
 use super::settings::Role;
 use super::{Console, Shared};
-use crate::failure::{Failure, invalid};
+use crate::failure::{Code, Failure, invalid};
 use crate::results::question;
 
 /// It ends before the proxy's timeout of five minutes.
@@ -66,8 +66,9 @@ pub(super) async fn export(
         return Err(invalid("give either leaves or a question").into());
     }
     let turn = Arc::clone(&console.exports).try_acquire_owned();
-    let turn =
-        turn.map_err(|_| Failure::refused("busy", "another export is running: try again when it has ended"))?;
+    let turn = turn.map_err(|_| {
+        Failure::refused(Code::Busy, "another export is running: try again when it has ended")
+    })?;
     let (tag, (mut sender, result)) = (console.logged(&staff.subject), oneshot::channel());
     // An export writes files, so it gets a thread. It ends early if the browser goes away.
     tokio::task::spawn_blocking(move || {
@@ -80,7 +81,7 @@ pub(super) async fn export(
         drop(turn);
         drop(exported.map(|it| sender.send(it)));
     });
-    let late = || Failure::refused("timeout", "the export took too long: select fewer records");
+    let late = || Failure::refused(Code::Timeout, "the export took too long: select fewer records");
     let Exported { file, not_stamped, warnings } =
         tokio::time::timeout(TIMEOUT, result).await.map_err(|_| late())???;
     let bytes = file.metadata()?.len();

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use muniment_core::follow_up::{Answer, CaseGround};
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Draft, Evaluator, FindingType, Replying};
+use muniment_findings::{Draft, Evaluator, FindingType, RefusalCode, Replying};
 use muniment_findings_cache::WithStore;
 use muniment_io::now;
 use muniment_reader::{Ledger, require_rules};
@@ -13,9 +13,9 @@ use serde::Deserialize;
 
 use super::Console;
 use super::drafts::Write;
-use super::prepare::{Action, Plan, Readers, words};
+use super::prepare::{Action, NoteCode, Plan, Readers, words};
 use super::settings::Role;
-use crate::failure::{Failure, invalid};
+use crate::failure::{Code, Failure, invalid};
 
 /// The end of the year 9999. A later time has no RFC 3339 form.
 const DEADLINE_MS_MAX: u64 = 253_402_300_799_000;
@@ -60,7 +60,7 @@ pub(super) async fn check_unchanged(console: &Console, write: &Write) -> Result<
         history(&Evaluator::open(&ledger, UnixMillis(0)).await?, console.bureau, &write.about) == *reviewed;
     is_same
         .then_some(())
-        .ok_or_else(|| Failure::refused("changed", "a reply or a closing has come since the review"))
+        .ok_or_else(|| Failure::refused(Code::Changed, "a reply or a closing has come since the review"))
 }
 
 fn of_replies(evaluator: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
@@ -71,7 +71,7 @@ fn of_replies(evaluator: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>
         .iter()
         .flat_map(|it| it.corrected.keys().copied())
         .filter(|_| replying.answer != Answer::Accept);
-    let notes = vec![("still_accepted", accepted), ("corrected", corrected.collect())];
+    let notes = vec![(NoteCode::StillAccepted, accepted), (NoteCode::Corrected, corrected.collect())];
     let history = Some(history(evaluator, replying.bureau, &about));
     Plan {
         records: drafts.into_iter().map(|it| it.record).collect(),
@@ -119,8 +119,9 @@ impl Action for Reply {
         );
         // The person's page may be older than these.
         let closing = evaluator.case(leaf).ok().and_then(|it| Some(it.closing.as_ref()?.leaf));
-        plan.notes.push(("answered", Vec::from_iter(evaluator.replies_by(console.bureau, leaf).last())));
-        plan.notes.push(("case_closed", Vec::from_iter(closing)));
+        plan.notes
+            .push((NoteCode::Answered, Vec::from_iter(evaluator.replies_by(console.bureau, leaf).last())));
+        plan.notes.push((NoteCode::CaseClosed, Vec::from_iter(closing)));
         Ok(plan)
     }
 }
@@ -155,7 +156,7 @@ impl Action for ReplyAll {
         let leaves = self.leaves.unwrap_or_default();
         if leaves.is_empty() && replying.answer == Answer::Accept {
             return Err(Failure::refused(
-                "too_many_records",
+                RefusalCode::TooManyRecords,
                 "too many to accept at once: choose a shorter period",
             ));
         }
@@ -169,10 +170,10 @@ impl Action for ReplyAll {
         let drafts = Box::pin(replying.to_unanswered(&mut evaluator, &period, &selection)).await?;
         let mut plan = of_replies(&evaluator, &replying, drafts, Readers::Record);
         let shown = selection.leaves.iter().copied().map(LeafIndex);
-        plan.notes.push(("left_out", shown.filter(|it| !plan.about.contains(it)).collect()));
+        plan.notes.push((NoteCode::LeftOut, shown.filter(|it| !plan.about.contains(it)).collect()));
         // Without leaves, the period keeps out later records, but not older ones that have become findings.
         if !(1..=self.count).contains(&plan.about.len()) {
-            return Err(Failure::refused("changed", "the findings have changed since they were shown"));
+            return Err(Failure::refused(Code::Changed, "the findings have changed since they were shown"));
         }
         Ok(plan)
     }
@@ -183,7 +184,7 @@ async fn check_supervisor(console: &Console) -> Result<(), Failure> {
     let is_supervisor = own.roles.contains(&v1::Role::Supervisor.into());
     is_supervisor
         .then_some(())
-        .ok_or_else(|| Failure::refused("not_supervisor", "this bureau is no supervisor"))
+        .ok_or_else(|| Failure::refused(Code::NotSupervisor, "this bureau is no supervisor"))
 }
 
 #[derive(Deserialize)]
@@ -209,7 +210,7 @@ impl Action for OpenCase {
         }
         if answer_by <= now() || answer_by.0 > DEADLINE_MS_MAX {
             return Err(Failure::refused(
-                "past_deadline",
+                RefusalCode::PastDeadline,
                 "the deadline has passed, or is after the year 9999",
             ));
         }
@@ -220,7 +221,7 @@ impl Action for OpenCase {
         let ground =
             CaseGround { bureau: evaluator.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         let (record, is_party) = Box::pin(evaluator.opening(&ground, &about)).await?;
-        let notes = Vec::from_iter(is_party.then(|| ("own_party", about.iter().copied().collect())));
+        let notes = Vec::from_iter(is_party.then(|| (NoteCode::OwnParty, about.iter().copied().collect())));
         Ok(Plan {
             records: vec![record],
             about,
@@ -273,7 +274,7 @@ impl Action for CloseCase {
         let mut evaluator = source.evaluator().await?;
         if evaluator.case(case)?.supervisor != console.bureau.0 {
             return Err(Failure::refused(
-                "not_supervisor",
+                Code::NotSupervisor,
                 "only the bureau that opened a case can close it",
             ));
         }
@@ -282,8 +283,11 @@ impl Action for CloseCase {
         let retracted = Vec::from_iter(evaluator.reviewed_by(case).filter(|_| outcome != v1::Result::Upheld));
         let answers =
             evaluator.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|it| it.leaf);
-        let notes =
-            vec![("case_answered", answers.collect()), ("retracts", retracted), ("uncovered", uncovered)];
+        let notes = vec![
+            (NoteCode::CaseAnswered, answers.collect()),
+            (NoteCode::Retracts, retracted),
+            (NoteCode::Uncovered, uncovered),
+        ];
         let about = BTreeSet::from([case]);
         let history = Some(history(&evaluator, console.bureau, &about));
         Ok(Plan {

@@ -2,15 +2,15 @@
 
 use muniment_core::{Kind, LeafIndex, UnixMillis};
 use muniment_reader::Source as _;
-use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Changes, Grant, GrantFilter, Step};
+use muniment_sharing::{RefusalCode, Sharing};
 use serde::Deserialize;
 
 use super::Console;
 use super::prepare::{Action, Plan, Readers, check_seen, words};
 use super::settings::Role;
 use super::terms::Terms;
-use crate::failure::Failure;
+use crate::failure::{Code, Failure};
 
 /// The grant, if the bureau may change it.
 async fn own_grant(console: &Console, sharing: &Sharing<'_>, leaf: u64) -> Result<Grant, Failure> {
@@ -27,9 +27,12 @@ async fn own_grant(console: &Console, sharing: &Sharing<'_>, leaf: u64) -> Resul
     };
 
     Err(if is_grant {
-        Failure::refused("not_own_grant", "only the bureau that granted it can change it")
+        Failure::refused(Code::NotOwnGrant, "only the bureau that granted it can change it")
     } else {
-        Failure::refused("no_grant", format!("leaf {leaf} is no grant that you may read"))
+        Failure::refused(
+            Code::Sharing(RefusalCode::NoGrant),
+            format!("leaf {leaf} is no grant that you may read"),
+        )
     })
 }
 
@@ -142,7 +145,7 @@ impl Action for Revoke {
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let reason = words(&self.text, true)?;
         if typed_number(&self.number) != Some(self.grant) {
-            return Err(Failure::refused("wrong_number", "revoking is final: type the grant's number"));
+            return Err(Failure::refused(Code::WrongNumber, "revoking is final: type the grant's number"));
         }
 
         plan_step(console, self.grant, Step::Revoke, reason).await

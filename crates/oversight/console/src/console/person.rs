@@ -12,6 +12,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use muniment_core::identifier::Identifier;
 use muniment_core::tag::{Person, TagKeys};
+use muniment_findings::RefusalCode;
 use muniment_findings::citizen::{Usage, Use};
 use muniment_io::tag_keys;
 use muniment_reader::words::kind_name;
@@ -25,7 +26,7 @@ use super::settings::{Role, Settings};
 use super::{Console, Login, Shared};
 use crate::Error;
 use crate::api::respond;
-use crate::failure::{Failure, invalid};
+use crate::failure::{Code, Failure, invalid};
 
 /// The scheme of a number that is typed without one.
 const DEFAULT_SCHEME: &str = "cn-id";
@@ -45,9 +46,12 @@ pub(super) async fn uses(
     let request: Request = serde_json::from_slice(&body).map_err(|_| invalid("it needs an identifier"))?;
     let person = person(&request.identifier)?;
 
-    let keys =
-        console.subject_keys().map_err(|error| Failure::refused("no_subject_keys", error.to_string()))?;
-    let tags = keys.tags(&person).map_err(|error| Failure::refused("no_subject_keys", error.to_string()))?;
+    let keys = console
+        .subject_keys()
+        .map_err(|error| Failure::refused(RefusalCode::NoSubjectKeys, error.to_string()))?;
+    let tags = keys
+        .tags(&person)
+        .map_err(|error| Failure::refused(RefusalCode::NoSubjectKeys, error.to_string()))?;
     let years: BTreeSet<u16> = tags.iter().map(|(year, _)| year.get()).collect();
     let tags: Vec<Vec<u8>> = tags.iter().map(|(_, tag)| tag.to_vec()).collect();
 
@@ -72,7 +76,7 @@ fn person(typed: &str) -> Result<Person, Failure> {
         if typed.contains(':') { typed.to_owned() } else { format!("{DEFAULT_SCHEME}:{}", typed.trim()) };
 
     let person = Person::parse(&qualified).ok().filter(|person| person.check().is_ok());
-    person.ok_or_else(|| Failure::refused("invalid_person", "the identifier is incomplete or mistyped"))
+    person.ok_or_else(|| Failure::refused(Code::InvalidPerson, "the identifier is incomplete or mistyped"))
 }
 
 async fn titles(sharing: &Sharing<'_>, uses: &[Use]) -> Result<BTreeMap<String, String>, Failure> {

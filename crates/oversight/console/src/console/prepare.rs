@@ -14,8 +14,9 @@ use bytes::Bytes;
 use muniment_client::{Dossier, Error};
 use muniment_core::v1::{Record, Time};
 use muniment_core::{Hash, LeafIndex, Reason};
+use muniment_findings::RefusalCode;
 use muniment_io::now;
-use muniment_sharing::{Draft, Warning};
+use muniment_sharing::{Draft, Warning, WarningCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -26,7 +27,7 @@ use super::drafts::{Outcome, Write};
 use super::settings::Role;
 use super::{Console, Shared};
 use crate::api::respond;
-use crate::failure::{Failure, UNWORDED, invalid};
+use crate::failure::{Code, Failure, invalid};
 use crate::random;
 use crate::sharing::last_leaf;
 
@@ -60,6 +61,30 @@ pub(super) enum Readers {
     Catalogue,
 }
 
+/// A consequence of a reply, a case or a closing that the person may not expect.
+#[derive(Clone, Copy, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum NoteCode {
+    StillAccepted,
+    OwnParty,
+    Retracts,
+    Corrected,
+    Uncovered,
+    Answered,
+    CaseClosed,
+    CaseAnswered,
+    LeftOut,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum ShownWarningCode {
+    /// The warning has only its English text.
+    Unworded,
+    #[serde(untagged)]
+    Worded(WarningCode),
+}
+
 /// What a write would record.
 pub(super) struct Plan {
     /// Without an actor or a time.
@@ -68,7 +93,7 @@ pub(super) struct Plan {
     pub(super) readers: Readers,
     /// The codes of consequences that the person may not expect, with their leaves. One without leaves
     /// does not apply.
-    pub(super) notes: Vec<(&'static str, Vec<LeafIndex>)>,
+    pub(super) notes: Vec<(NoteCode, Vec<LeafIndex>)>,
     /// Such consequences of a draft of `muniment-sharing`.
     pub(super) warnings: Vec<Warning>,
     /// The replies and closings that it was drafted against. `None` if the ledger's own checks suffice.
@@ -107,20 +132,20 @@ async fn prepare<A: Action>(
     let Plan { records, about, readers, notes, warnings, history } = Box::pin(action.plan(&console)).await?;
     if records.len() > RECORDS_MAX {
         return Err(Failure::refused(
-            "too_many_records",
+            RefusalCode::TooManyRecords,
             "it needs too many records: choose a shorter period",
         ));
     }
     let at = now();
     let tag =
-        console.tag(&staff.subject, at).map_err(|error| Failure::refused("no_key", error.to_string()))?;
+        console.tag(&staff.subject, at).map_err(|error| Failure::refused(Code::NoKey, error.to_string()))?;
     let complete = |record| Record { actor: Some(actor(tag)), occurred_at: Some(Time::at(at)), ..record };
     let batch = console.api.client.prepare_batch(records.into_iter().map(complete)).map_err(refusal)?;
     let (id, records) = (
         Hash(random()?).to_string(),
         Vec::from_iter(batch.records.iter().map(|it| STANDARD.encode(&it.bytes))),
     );
-    let note = |(code, leaves): &(&str, Vec<LeafIndex>)| json!({"code": code, "leaves": Vec::from_iter(leaves.iter().map(|it| it.0))});
+    let note = |(code, leaves): &(NoteCode, Vec<LeafIndex>)| json!({"code": code, "leaves": Vec::from_iter(leaves.iter().map(|it| it.0))});
     let notes = Vec::from_iter(notes.iter().filter(|it| !it.1.is_empty()).map(note));
     let shown = json!({
         "id": id,
@@ -138,7 +163,7 @@ async fn prepare<A: Action>(
 
 fn warning_json(Warning { text, code, leaves }: &Warning) -> Value {
     let leaves = Vec::from_iter(leaves.iter().map(|leaf| leaf.0));
-    json!({"code": code.unwrap_or(UNWORDED), "leaves": leaves, "text": text})
+    json!({"code": code.map_or(ShownWarningCode::Unworded, ShownWarningCode::Worded), "leaves": leaves, "text": text})
 }
 
 /// Fails if a thing has a later record than the one that the person saw. A form would otherwise undo that change.
@@ -146,17 +171,17 @@ pub(super) fn check_seen(dossier: &Dossier, seen: u64) -> Result<(), Failure> {
     if last_leaf(dossier) == seen {
         return Ok(());
     }
-    Err(Failure::refused("changed", "it has changed since it was shown"))
+    Err(Failure::refused(Code::Changed, "it has changed since it was shown"))
 }
 
 /// Gives a code to what the client or the ledger finds wrong with a record.
 pub(super) fn refusal(error: Error) -> Failure {
     let code = match error.reason() {
-        Some(Reason::PersonalData) => "personal_data",
-        Some(Reason::InvalidRecord) => "invalid_text",
+        Some(Reason::PersonalData) => Code::PersonalData,
+        Some(Reason::InvalidRecord) => Code::InvalidText,
         // What the rules check was checked at the review too.
-        Some(Reason::DecisionRefused) => "changed",
-        Some(Reason::Expired | Reason::ClientClock) => "expired",
+        Some(Reason::DecisionRefused) => Code::Changed,
+        Some(Reason::Expired | Reason::ClientClock) => Code::Expired,
         _ => return error.into(),
     };
     Failure::refused(code, error.to_string())
@@ -169,18 +194,18 @@ pub(super) fn words(text: &str, is_required: bool) -> Result<String, Failure> {
     let line = text.replace(is_invisible, "").split_whitespace().collect::<Vec<_>>().join(" ");
     if line.len() > TEXT_BYTES_MAX {
         return Err(Failure::refused(
-            "long_text",
+            Code::LongText,
             format!("the text has over {TEXT_BYTES_MAX} bytes: shorten it"),
         ));
     }
     if is_required && line.is_empty() {
-        return Err(Failure::refused("no_text", "give your bureau's reasons"));
+        return Err(Failure::refused(Code::NoText, "give your bureau's reasons"));
     }
     Ok(line)
 }
 
 /// As [`words`], for a field with a shorter limit. `code` names the refusal of a longer text.
-pub(super) fn short_words(text: &str, bytes_max: usize, code: &'static str) -> Result<String, Failure> {
+pub(super) fn short_words(text: &str, bytes_max: usize, code: Code) -> Result<String, Failure> {
     let line = words(text, false).ok().filter(|line| line.len() <= bytes_max);
     line.ok_or_else(|| Failure::refused(code, format!("a text has over {bytes_max} bytes: shorten it")))
 }

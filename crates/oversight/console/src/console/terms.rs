@@ -5,7 +5,7 @@ use muniment_sharing::grant::Changes;
 use serde::Deserialize;
 
 use super::prepare::short_words;
-use crate::failure::Failure;
+use crate::failure::{Code, Failure};
 
 const PURPOSE_BYTES_MAX: usize = 64;
 const BASIS_BYTES_MAX: usize = 256;
@@ -28,9 +28,10 @@ pub(super) struct Terms {
 
 impl Terms {
     pub(super) fn into_changes(self) -> Result<Changes, Failure> {
-        let purpose = |typed: &String| short_words(typed, PURPOSE_BYTES_MAX, "long_purpose");
+        let purpose = |typed: &String| short_words(typed, PURPOSE_BYTES_MAX, Code::LongPurpose);
         let purposes = self.purposes.map(|purposes| purposes.iter().map(purpose).collect()).transpose()?;
-        let basis = self.basis.map(|basis| short_words(&basis, BASIS_BYTES_MAX, "long_basis")).transpose()?;
+        let basis =
+            self.basis.map(|basis| short_words(&basis, BASIS_BYTES_MAX, Code::LongBasis)).transpose()?;
 
         Ok(Changes {
             items: self.items,

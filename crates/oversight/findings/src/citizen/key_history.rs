@@ -11,7 +11,7 @@ use muniment_reader::reads::of_kinds;
 use muniment_reader::{Result, Source};
 
 use super::search::body;
-use crate::error::Refusal;
+use crate::error::{Refusal, RefusalCode};
 
 /// It stands between the year and the new key's number in a `key_id`. Ledgers have this text, so it must not change.
 const REPLACED_BY: &str = " replaced by key ";
@@ -63,7 +63,7 @@ impl KeyHistory {
                     "these tag keys are out of date, and would miss records: leaf {leaf} records that {year} has \
                      {count} keys. Copy the directory in which `muniment tag replace` was run"
                 );
-                return Err(Refusal::new("no_subject_keys", &[leaf], message));
+                return Err(Refusal::new(RefusalCode::NoSubjectKeys, &[leaf], message));
             }
         }
         Ok(())

@@ -42,6 +42,16 @@ pub(crate) const FIELDS: [&str; 13] = [
 /// The first so many of [`FIELDS`] say what was asked for. The others say what was transferred.
 const ASKED_FIELDS: usize = 4;
 
+/// How an access ended, by one side's corrected report.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum StatedOutcome {
+    Succeeded,
+    Refused,
+    Failed,
+    /// A correction can state any text.
+    Other,
+}
+
 #[derive(Clone, PartialEq, prost::Message, serde::Serialize)]
 pub(crate) struct Corrected {
     #[prost(uint64, tag = "1")]
@@ -289,8 +299,20 @@ impl Report {
         &self.values[0]
     }
 
-    pub(crate) fn outcome(&self) -> &str {
-        &self.values[4]
+    /// `None` if it states no outcome.
+    pub(super) fn outcome(&self) -> Option<StatedOutcome> {
+        match self.values[4].as_str() {
+            "" => None,
+            "succeeded" => Some(StatedOutcome::Succeeded),
+            "refused" => Some(StatedOutcome::Refused),
+            "failed" => Some(StatedOutcome::Failed),
+            _ => Some(StatedOutcome::Other),
+        }
+    }
+
+    /// Whether it says that the request was refused or failed.
+    pub(super) fn got_no_data(&self) -> bool {
+        matches!(self.outcome(), Some(StatedOutcome::Refused | StatedOutcome::Failed))
     }
 
     pub(crate) const fn is_late(&self) -> bool {
@@ -328,7 +350,7 @@ impl Report {
     /// Whether an authorisation covers it, or it got no data. Two such reports may truthfully cite different
     /// ones: each side chooses by its own clock, and by its own count of the quotas.
     pub(crate) fn may_cite_another(&self) -> bool {
-        self.is_covered || matches!(self.outcome(), "refused" | "failed")
+        self.is_covered || self.got_no_data()
     }
 
     /// The time between the two claimed times; 0 if they overlap.

@@ -10,7 +10,7 @@ use muniment_reader::Bureaus;
 use serde_json::{Map, Value, json};
 
 use super::exchange::{Exchange, Status};
-use super::report::Report;
+use super::report::{Report, StatedOutcome};
 use super::traffic::Traffic;
 use crate::figures::Figures;
 use crate::local_days::{ByQuarter, by_local_day, quarter_of};
@@ -161,14 +161,9 @@ impl Totals {
         let verdict = Verdict(counted.fold(0, |bits, report| bits | report.verdict));
         verdict.flags().for_each(|flag| *self.flags.entry(flag).or_default() += 1);
         if verdict.0 != 0 {
-            // Any bureau can report for a consumer without an owner, and must not turn a refusal into a use.
-            let reports =
-                exchange.own_reports().iter().filter(|it| !(it.is_consumer && it.is_unattributed()));
-            let outcomes = || reports.clone().map(Report::outcome).filter(|it| !it.is_empty());
-            self.flagged_served += usize::from(outcomes().any(|it| it == "succeeded"));
-            let is_refused = outcomes().next().is_some() && outcomes().all(|it| it == "refused");
-            self.flagged_refused += usize::from(is_refused);
+            self.add_flagged(exchange);
         }
+
         if matches!(status, Status::Matched | Status::Mismatched) && !exchange.is_claim {
             *(if exchange.is_independent() { &mut self.independent } else { &mut self.dependent }) += 1;
         }
@@ -179,6 +174,20 @@ impl Totals {
             total.flagged_exchanges += usize::from(verdict.0 != 0);
             total.missing += usize::from(is_missing && bureau.is_none_or(|it| *it == exchange.awaited));
         });
+    }
+
+    fn add_flagged(&mut self, exchange: &Exchange) {
+        // Any bureau can report for a consumer without an owner, and must not turn a refusal into a use.
+        let counts = |report: &&Report| !(report.is_consumer && report.is_unattributed());
+        let mut outcomes =
+            exchange.own_reports().iter().filter(counts).filter_map(Report::outcome).peekable();
+
+        let is_served = outcomes.clone().any(|outcome| outcome == StatedOutcome::Succeeded);
+        let is_refused =
+            outcomes.peek().is_some() && outcomes.all(|outcome| outcome == StatedOutcome::Refused);
+
+        self.flagged_served += usize::from(is_served);
+        self.flagged_refused += usize::from(is_refused);
     }
 
     /// Applies `change` to each total that an item belongs to, passing the bureau for a bureau's total.

@@ -39,8 +39,7 @@ impl Traffic {
         }
 
         let pair = [0, 1].map(|side| exchange.first().parties[side].owner);
-        let is_served =
-            exchange.own_reports().iter().any(|report| !matches!(report.outcome(), "refused" | "failed"));
+        let is_served = exchange.own_reports().iter().any(|report| !report.got_no_data());
 
         let of_time = self.times.entry(quarter_of(at)).or_default();
         let of_pair = self.pairs.entry(pair).or_default().entry(exchange.data_set().to_owned()).or_default();

@@ -4,7 +4,7 @@ use futures::executor::block_on;
 use muniment_core::follow_up::Answer;
 use muniment_core::{LeafIndex, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Evaluator, FindingType, Replying, RequestError};
+use muniment_findings::{Evaluator, FindingType, RefusalCode, Replying, RequestError};
 use muniment_reader::Source as _;
 use serde_json::json;
 
@@ -174,11 +174,7 @@ fn a_supervisor_is_a_party_to_its_grant_in_an_unowned_name_but_never_by_a_correc
 }
 
 /// The corrections that upholding a case would cover, and the records that it would not cover in full.
-fn upholding(
-    model: &Model,
-    case: u64,
-    seen: Option<u64>,
-) -> Result<(Vec<u64>, Vec<LeafIndex>), &'static str> {
+fn upholding(model: &Model, case: u64, seen: Option<u64>) -> Result<(Vec<u64>, Vec<LeafIndex>), RefusalCode> {
     let source = model.caller(AUDITOR);
     let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
     let closing =
@@ -195,7 +191,7 @@ fn corrections_neither_keep_a_case_open_nor_choose_what_is_upheld() {
     let own = model.add(BOZHOU, &access("consumer", "own", THEN, json!({"rows": 4})));
     let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim, own]));
     let seen = model.add(BOZHOU, &correction(NOW, own, "rows", 5));
-    assert_eq!(upholding(&model, case, None), Err("corrected"));
+    assert_eq!(upholding(&model, case, None), Err(RefusalCode::Corrected));
     let mut last = seen;
     (0..64).for_each(|_| last = model.add(BOZHOU, &correction(NOW, own, "rows", 5)));
     assert_eq!(upholding(&model, case, Some(seen)), Ok((vec![seen], vec![LeafIndex(own)])));
@@ -203,8 +199,8 @@ fn corrections_neither_keep_a_case_open_nor_choose_what_is_upheld() {
     (0..65).for_each(|at| {
         last = model.add(HEFEI, &correction(NOW, claim, "rows", if at == 63 { 40_000 } else { 4 }))
     });
-    assert_eq!(upholding(&model, case, Some(last - 1)), Err("corrected"));
-    assert_eq!(upholding(&model, case, Some(last)), Err("too_many_corrections"));
+    assert_eq!(upholding(&model, case, Some(last - 1)), Err(RefusalCode::Corrected));
+    assert_eq!(upholding(&model, case, Some(last)), Err(RefusalCode::TooManyCorrections));
 }
 
 #[test]
@@ -216,7 +212,7 @@ fn a_case_about_an_unflagged_report_follows_the_corrections_of_either_copy() {
         let copies = [model.add(HEFEI, &report), model.add_unrecognised(HEFEI, &report)];
         let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[copies[0]]));
         let seen = model.add(HEFEI, &correction(NOW, copies[which], "rows", 4));
-        assert_eq!(upholding(&model, case, None), Err("corrected"), "copy {which}");
+        assert_eq!(upholding(&model, case, None), Err(RefusalCode::Corrected), "copy {which}");
         assert_eq!(upholding(&model, case, Some(seen)), Ok((vec![seen], vec![])), "copy {which}");
         model.add(AUDITOR, &closing(NOW, case, "upheld", &[seen]));
         assert_eq!(model.inbox(BOZHOU), [UPHELD], "copy {which}");

@@ -16,7 +16,7 @@ use crate::catalogue::{Entry, ensure_shared, item_codes};
 use crate::grant::Changes;
 use crate::limits::{DATA_SETS_MAX, distinct};
 use crate::names::codes;
-use crate::{Draft, Result, Sharing, Warning};
+use crate::{Draft, RefusalCode, Result, Sharing, Warning, WarningCode};
 
 /// An application, with names as they were typed.
 #[derive(Clone, Debug, Default)]
@@ -78,7 +78,7 @@ impl Sharing<'_> {
                 continue;
             };
             return Err(Invalid.coded(
-                "wrong_provider",
+                RefusalCode::WrongProvider,
                 format!("{} is provided by {}: {fault}", entry.current.data_set, self.label(actual)),
             ));
         }
@@ -139,7 +139,7 @@ impl Sharing<'_> {
         if self.parties.owner(applicant).is_none() {
             let bureau = self.bureaus.name(application.dossier.first.stub.submitter);
             let text = format!("{applicant} is on no party list, and {bureau} has applied in that name");
-            draft.warnings.push(Warning::coded("unlisted_applicant", text));
+            draft.warnings.push(Warning::coded(WarningCode::UnlistedApplicant, text));
         }
         Ok(draft)
     }
@@ -187,7 +187,7 @@ impl Sharing<'_> {
             }
 
             Err(Conflict.coded(
-                "already_applied",
+                RefusalCode::AlreadyApplied,
                 format!("application {} asks for the same, and still waits", known.leaf()),
             ))
         };
@@ -206,5 +206,5 @@ fn ensure_state(application: &Application, allowed: &[State]) -> Result<()> {
         State::Approved(grant) => format!("is approved already, as grant {grant}"),
         state => format!("is {} already", state.name()),
     };
-    Err(Conflict.coded("decided", format!("application {} {problem}", application.leaf())))
+    Err(Conflict.coded(RefusalCode::Decided, format!("application {} {problem}", application.leaf())))
 }

@@ -13,7 +13,7 @@ use crate::RefusalKind::Conflict;
 use crate::grant::{Grant, GrantFilter};
 use crate::history::records;
 use crate::limits::{ENTRY_ITEMS_MAX, ensure_short, next_version};
-use crate::{Draft, Result, Sharing, Warning};
+use crate::{Draft, RefusalCode, Result, Sharing, Warning, WarningCode};
 
 /// What a provider says about a data set. Whatever is absent or empty stays as it was.
 #[derive(Clone, Debug, Default)]
@@ -80,7 +80,7 @@ impl Sharing<'_> {
                 taken.dossier.provider_bureau == self.client.bureau() && !taken.dossier.is_closed;
             let remedy = if can_update { "update that entry, or choose" } else { "choose" };
             return Err(Conflict.coded(
-                "code_taken",
+                RefusalCode::CodeTaken,
                 format!("{} has published {data_set} already: {remedy} another code", self.label(provider)),
             ));
         }
@@ -111,9 +111,8 @@ impl Sharing<'_> {
         let mut next = changes.applied_to(entry.current.clone());
         next.items.retain(|item| !removed.contains(&item.code));
         if next == entry.current {
-            return Err(
-                Conflict.coded("unchanged", format!("that would change nothing in {}", next.data_set))
-            );
+            return Err(Conflict
+                .coded(RefusalCode::Unchanged, format!("that would change nothing in {}", next.data_set)));
         }
 
         next.version = next_version(&next.data_set, next.version)?;
@@ -143,9 +142,10 @@ impl Sharing<'_> {
         self.ensure_is(entry.dossier.provider_bureau, &format!("change {data_set}"))?;
 
         if entry.dossier.is_closed {
-            return Err(
-                Conflict.coded("withdrawn", format!("{data_set} was withdrawn: publish it under a new code"))
-            );
+            return Err(Conflict.coded(
+                RefusalCode::Withdrawn,
+                format!("{data_set} was withdrawn: publish it under a new code"),
+            ));
         }
         Ok(())
     }
@@ -161,6 +161,6 @@ impl Sharing<'_> {
 
         let numbers = Vec::from_iter(live.iter().map(ToString::to_string)).join(", ");
         let text = format!("every further use is flagged, even under these grants: {numbers}");
-        Ok(Some(Warning::coded("ends_sharing", text).about(live)))
+        Ok(Some(Warning::coded(WarningCode::EndsSharing, text).about(live)))
     }
 }

@@ -11,7 +11,7 @@ use super::Entry;
 use crate::RefusalKind::{Conflict, Invalid, Unknown};
 use crate::limits::{distinct, ensure_short};
 use crate::names::{codes, hint, is_called, spellings};
-use crate::{Error, Result, Sharing};
+use crate::{Error, RefusalCode, Result, Sharing};
 
 /// The scheme of a data set that is published under a plain name.
 const DEFAULT_SCHEME: &str = "dataset";
@@ -140,7 +140,8 @@ impl Sharing<'_> {
             " Until rules version 5, other bureaus' entries are withheld: give the full code with --unlisted"
         };
 
-        Ok(Unknown.coded("no_data_set", format!("the catalogue has no data set {typed:?}: {hint}{limit}")))
+        Ok(Unknown
+            .coded(RefusalCode::NoDataSet, format!("the catalogue has no data set {typed:?}: {hint}{limit}")))
     }
 
     fn in_words(&self, entry: &Entry) -> String {
@@ -163,11 +164,13 @@ pub(crate) fn ensure_shared(entry: &Entry) -> Result<()> {
     let data_set = &entry.current.data_set;
 
     if entry.dossier.is_closed {
-        return Err(Conflict.coded("withdrawn", format!("{data_set} was withdrawn from the catalogue")));
+        return Err(
+            Conflict.coded(RefusalCode::Withdrawn, format!("{data_set} was withdrawn from the catalogue"))
+        );
     }
     if entry.current.share_class() == ShareClass::NotShared {
         return Err(Conflict.coded(
-            "not_shared",
+            RefusalCode::NotShared,
             format!("{data_set} is not shared: its provider must update the entry first"),
         ));
     }
@@ -197,7 +200,8 @@ pub(crate) fn item_codes(typed: &[String], entries: &[Entry], most: usize) -> Re
             found.extend(named);
         } else {
             let hint = hint(&name, known.into_iter(), "give --item as `muniment catalogue show` has it");
-            return Err(Unknown.coded("no_item", format!("the data set has no single item {name:?}: {hint}")));
+            return Err(Unknown
+                .coded(RefusalCode::NoItem, format!("the data set has no single item {name:?}: {hint}")));
         }
     }
     Ok(Vec::from_iter(found))

@@ -13,7 +13,7 @@ use super::{Changes, Grant, GrantFilter};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::application::{Application, ApplicationFilter};
 use crate::history::records;
-use crate::{Draft, Result, Sharing, Warning};
+use crate::{Draft, RefusalCode, Result, Sharing, Warning, WarningCode};
 
 /// A change to whether a grant is in force.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,7 +53,7 @@ impl Sharing<'_> {
 
         for leaf in waiting {
             let text = format!("this does not answer application {leaf}, which still waits");
-            draft.warnings.push(Warning::coded("still_waits", text).about([leaf]));
+            draft.warnings.push(Warning::coded(WarningCode::StillWaits, text).about([leaf]));
         }
         Ok(draft)
     }
@@ -76,14 +76,16 @@ impl Sharing<'_> {
         let newest = grant.newest_terms();
         let terms = self.change_terms(newest.clone(), changes).await?;
         if let Some(last) = grant.authorisation.versions.last().filter(|last| effective < last.effective) {
-            return Err(Conflict.coded("amended_later", format!(
+            return Err(Conflict.coded(RefusalCode::AmendedLater, format!(
                 "grant {leaf} is amended from {}, and no amendment can take effect before that. To cover earlier uses, \
                  make another grant with --from. To limit it sooner, revoke it and grant again",
                 time(last.effective)
             )));
         }
         if terms == *newest {
-            return Err(Conflict.coded("unchanged", format!("that would change nothing in grant {leaf}")));
+            return Err(
+                Conflict.coded(RefusalCode::Unchanged, format!("that would change nothing in grant {leaf}"))
+            );
         }
 
         let start = |terms: &AuthorisationGranted| terms.valid.map_or(0, |valid| valid.from_ms);
@@ -104,12 +106,13 @@ impl Sharing<'_> {
         let mut draft =
             self.draft(Body::AuthorisationAmended(amendment)).following(self, records(&grant.dossier));
         if effective < grant.now {
-            draft.warnings.push(Warning::coded("backdated", BACKDATED));
+            draft.warnings.push(Warning::coded(WarningCode::Backdated, BACKDATED));
         }
         if has_expired {
-            draft
-                .warnings
-                .push(Warning::coded("expired", "its end is in the past, so it covers no further use"));
+            draft.warnings.push(Warning::coded(
+                WarningCode::Expired,
+                "its end is in the past, so it covers no further use",
+            ));
         }
         Ok(draft)
     }
@@ -158,7 +161,7 @@ impl Sharing<'_> {
     pub(crate) async fn draft_grant(&self, terms: AuthorisationGranted) -> Result<Draft> {
         if self.is_same_party(&terms.grantor, &terms.grantee) {
             return Err(Invalid.coded(
-                "own_data",
+                RefusalCode::OwnData,
                 format!("{} provides this data itself: name another grantee", self.label(&terms.grantee)),
             ));
         }
@@ -169,14 +172,14 @@ impl Sharing<'_> {
             && let Some(same) = parallel.iter().find(|known| is_repeated_by(known, &terms))
         {
             return Err(Conflict.coded(
-                "already_granted",
+                RefusalCode::AlreadyGranted,
                 format!("grant {} has these terms already, and is {}", same.leaf(), same.state()),
             ));
         }
 
         let is_backdated = terms.valid.is_some_and(|valid| valid.from_ms < self.now.0);
         let mut draft = self.draft(Body::AuthorisationGranted(terms));
-        draft.warnings.extend(is_backdated.then(|| Warning::coded("backdated", BACKDATED)));
+        draft.warnings.extend(is_backdated.then(|| Warning::coded(WarningCode::Backdated, BACKDATED)));
         draft.warnings.extend(warn_of_parallel(&parallel, None));
         Ok(draft)
     }
@@ -202,8 +205,10 @@ impl Sharing<'_> {
         self.ensure_is(grant.dossier.provider_bureau, &format!("change grant {}", grant.leaf()))?;
 
         if grant.is_revoked() {
-            return Err(Conflict
-                .coded("revoked", format!("grant {} is revoked already, which is permanent", grant.leaf())));
+            return Err(Conflict.coded(
+                RefusalCode::Revoked,
+                format!("grant {} is revoked already, which is permanent", grant.leaf()),
+            ));
         }
         Ok(())
     }
@@ -231,7 +236,7 @@ fn warn_of_parallel(grants: &[Grant], except: Option<LeafIndex>) -> impl Iterato
     others.map(|grant| {
         let text =
             format!("the grantee also has grant {} for this data, which is {}", grant.leaf(), grant.state());
-        Warning::coded("parallel", text).about([grant.leaf()])
+        Warning::coded(WarningCode::Parallel, text).about([grant.leaf()])
     })
 }
 
@@ -243,23 +248,24 @@ fn ensure_possible(grant: &Grant, step: Step, from: UnixMillis) -> Result<()> {
 
     let (code, problem) = match (step, open_from, resumed_from, grant.authorisation.revoked_from) {
         (Step::Suspend, Some(start), ..) if start <= from => {
-            ("suspended", format!("is suspended already, from {}", time(start)))
+            (RefusalCode::Suspended, format!("is suspended already, from {}", time(start)))
         }
         (Step::Suspend | Step::Resume, _, Some(end), _) if from < end => (
-            "resumes_later",
+            RefusalCode::ResumesLater,
             format!(
                 "is scheduled to resume {}, which cannot be changed: to stop it sooner, revoke it",
                 time(end)
             ),
         ),
-        (Step::Resume, None, ..) => ("not_suspended", "has no suspension to end".to_owned()),
+        (Step::Resume, None, ..) => (RefusalCode::NotSuspended, "has no suspension to end".to_owned()),
         (Step::Resume, Some(start), ..) if from < start => (
-            "not_suspended",
+            RefusalCode::NotSuspended,
             format!("is suspended only from {}: to cancel that, give this time as --at", time(start)),
         ),
-        (Step::Revoke, .., Some(end)) if end <= from => {
-            ("revoked", format!("is revoked from {}, which can only be brought forward", time(end)))
-        }
+        (Step::Revoke, .., Some(end)) if end <= from => (
+            RefusalCode::Revoked,
+            format!("is revoked from {}, which can only be brought forward", time(end)),
+        ),
         _ => return Ok(()),
     };
     Err(Conflict.coded(code, format!("grant {} {problem}", grant.leaf())))

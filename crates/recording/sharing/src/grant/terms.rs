@@ -11,7 +11,7 @@ use crate::RefusalKind::Invalid;
 use crate::catalogue::{ensure_shared, item_codes};
 use crate::limits::{DATA_SETS_MAX, distinct};
 use crate::names::codes;
-use crate::{Result, Sharing};
+use crate::{RefusalCode, Result, Sharing};
 
 /// Authorisation terms, with names as they were typed. Whatever is absent stays as it was.
 #[derive(Clone, Debug, Default)]
@@ -113,7 +113,7 @@ impl Sharing<'_> {
             if period.from_ms == self.now.0 { "now".to_owned() } else { time(UnixMillis(period.from_ms)) };
         let end = time(UnixMillis(period.to_ms));
         Err(Invalid.coded(
-            "wrong_period",
+            RefusalCode::WrongPeriod,
             format!("the period would start {start}, but end {end}: check --from and --until"),
         ))
     }
