@@ -71,6 +71,7 @@ pub enum Directory {
 
 /// What a result covers.
 #[derive(Clone, Debug, Default, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct Basis {
     /// How many records it rests on.
     pub records: usize,
@@ -82,6 +83,7 @@ pub struct Basis {
     pub extent: String,
     /// Set if the result comes from a store.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
     pub store: Option<Lag>,
     /// The leaf at which an answer ends. A list has none.
     #[serde(skip)]
@@ -96,6 +98,7 @@ impl fmt::Display for Basis {
 
 /// How far a stored result is behind the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct Lag {
     /// The tree size that the result covers.
     pub tree_size: u64,

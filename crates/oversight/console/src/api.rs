@@ -16,10 +16,9 @@ use muniment_reader::{Ledger, Proof};
 use muniment_sharing::Sharing;
 use muniment_sharing::waiting::Deadlines;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use crate::console::Staff;
-use crate::failure::{Failure, FailureClass};
+use crate::failure::{Failure, FailureClass, Problem};
 use crate::store::SharedStore;
 use crate::{assets, gzip, results, sharing};
 
@@ -77,16 +76,30 @@ fn reads(api: Api) -> Router {
         .with_state(Arc::new(api))
 }
 
-/// The trust file is the context's own, never a node's.
+/// The context with which the program reads.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct ContextJson<'a> {
+    name: &'a str,
+    bureau: Option<u32>,
+    stale: bool,
+    /// The text of the context's own trust file, never a node's.
+    trust: String,
+    /// That of the zone in which the program counts days.
+    utc_offset_minutes: i32,
+    /// The plain explorer has nobody, and cannot write.
+    console: Option<Staff>,
+}
+
 async fn describe(State(api): Shared, staff: Option<Extension<Staff>>) -> Result<Response, Failure> {
-    respond(&json!({
-        "name": api.context,
-        "bureau": api.client.bureau().map(|bureau| bureau.0),
-        "stale": api.freshness != Freshness::Linearizable,
-        "trust": api.client.trust().to_json(),
-        "utc_offset_minutes": chrono::Local::now().offset().local_minus_utc() / 60,
-        "console": staff.map(|Extension(staff)| staff),
-    }))
+    respond_sorted(&ContextJson {
+        name: &api.context,
+        bureau: api.client.bureau().map(|bureau| bureau.0),
+        stale: api.freshness != Freshness::Linearizable,
+        trust: api.client.trust().to_json(),
+        utc_offset_minutes: chrono::Local::now().offset().local_minus_utc() / 60,
+        console: staff.map(|Extension(staff)| staff),
+    })
 }
 
 /// Whether earlier releases may have imported names in other spellings.
@@ -94,32 +107,58 @@ async fn is_old(State(api): Shared) -> Result<Response, Failure> {
     respond(&api.ledger(false).is_old().await)
 }
 
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct ProposalsJson {
+    needed: u32,
+    proposals: Vec<ProposalJson>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct ProposalJson {
+    leaf: u64,
+    /// The bureaus that approved it.
+    approvals: Vec<u32>,
+    adopted_leaf: Option<u64>,
+}
+
 /// The proposals of the last 30 days, by one member's word.
 async fn proposals(State(api): Shared) -> Result<Response, Failure> {
     let known = api.client.proposals(api.freshness).await?;
-    let json = |Proposal { approvals, adopted_leaf_index, .. }: &Proposal| {
-        let (leaf, bureaus) =
-            (approvals.first()?.leaf_index, Vec::from_iter(approvals.iter().map(|it| it.bureau)));
-        Some(json!({"leaf": leaf, "approvals": bureaus, "adopted_leaf": adopted_leaf_index}))
-    };
-    respond(
-        &json!({"needed": known.needed, "proposals": known.proposals.iter().filter_map(json).collect::<Value>()}),
-    )
+
+    let proposals =
+        known.proposals.iter().filter_map(|Proposal { approvals, adopted_leaf_index, .. }| {
+            Some(ProposalJson {
+                leaf: approvals.first()?.leaf_index,
+                approvals: approvals.iter().map(|approval| approval.bureau).collect(),
+                adopted_leaf: *adopted_leaf_index,
+            })
+        });
+    respond_sorted(&ProposalsJson { needed: known.needed, proposals: proposals.collect() })
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+#[serde(untagged)]
+pub(crate) enum MemberJson {
+    Reached { endpoint: String, node_id: u64, leader_id: Option<u64>, tree_size: u64, checkpoint_size: u64 },
+    Failed { endpoint: String, error: Box<Problem> },
 }
 
 /// Each endpoint's progress. The client compares each checkpoint with its pin, and so notices a fork.
 async fn members(State(api): Shared) -> Result<Response, Failure> {
-    let states = api.client.progress().await.into_iter().map(|(endpoint, state)| match state {
-        Ok((header, checkpoint)) => json!({
-            "endpoint": endpoint,
-            "node_id": header.node_id.0,
-            "leader_id": header.leader.map(|leader| leader.node_id.0),
-            "tree_size": header.size.0,
-            "checkpoint_size": checkpoint.body.size.0,
-        }),
-        Err(error) => json!({"endpoint": endpoint, "error": Failure::from(error).0}),
+    let members = api.client.progress().await.into_iter().map(|(endpoint, state)| match state {
+        Ok((header, checkpoint)) => MemberJson::Reached {
+            endpoint,
+            node_id: header.node_id.0,
+            leader_id: header.leader.map(|leader| leader.node_id.0),
+            tree_size: header.size.0,
+            checkpoint_size: checkpoint.body.size.0,
+        },
+        Err(error) => MemberJson::Failed { endpoint, error: Failure::from(error).0 },
     });
-    respond(&states.collect::<Value>())
+    respond_sorted(&members.collect::<Vec<_>>())
 }
 
 async fn relay(State(api): Shared, Path(name): Path<String>, request: Bytes) -> Result<Bytes, Failure> {
@@ -135,4 +174,9 @@ async fn relay(State(api): Shared, Path(name): Path<String>, request: Bytes) -> 
 
 pub(crate) fn respond(result: &impl Serialize) -> Result<Response, Failure> {
     Ok(([(header::CONTENT_TYPE, "application/json")], serde_json::to_vec(result)?).into_response())
+}
+
+/// As [`respond`], with the keys of each object in alphabetical order.
+pub(crate) fn respond_sorted(result: &impl Serialize) -> Result<Response, Failure> {
+    respond(&serde_json::to_value(result)?)
 }

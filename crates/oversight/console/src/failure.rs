@@ -12,6 +12,7 @@ use crate::Error;
 
 /// What sort of failure it is. The first six are those of the command line's exit codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum FailureClass {
     Malformed,
@@ -77,6 +78,7 @@ impl From<muniment_findings::RefusalCode> for Code {
 
 /// Whether a confirmation that failed has left records in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Recorded {
     No,
@@ -85,6 +87,7 @@ pub(crate) enum Recorded {
 }
 
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "SentProblem"))]
 pub(crate) struct Problem {
     #[serde(skip)]
     status: StatusCode,
@@ -93,17 +96,28 @@ pub(crate) struct Problem {
     pub(crate) message: String,
     advice: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(as = "Option<String>", optional))]
     pub(crate) code: Option<Code>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) leaves: Vec<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
     pub(crate) recorded: Option<Recorded>,
     /// Only for an unlisted person, who needs it to be listed.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
     pub(crate) subject: Option<String>,
     /// How far the store is filled.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) progress: Option<serde_json::Value>,
+    #[cfg_attr(test, ts(optional))]
+    pub(crate) progress: Option<FillProgress>,
+}
+
+#[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct FillProgress {
+    pub(crate) done: u64,
+    pub(crate) total: u64,
 }
 
 /// It is also an extension of its response, for the console's log.

@@ -19,6 +19,8 @@
 //! That makes it a check on the specification, and avoids a WebAssembly toolchain. The built files are committed
 //! in this crate's `assets/`, so that building Muniment needs no Node.js.
 //!
+//! The page's types for the JSON are generated from the structs that write it, by the test in `tests.rs`.
+//!
 //! # The console
 //!
 //! The console adds writes to the explorer. Each kind of write has a typed route of its own (`Action` in
@@ -60,6 +62,8 @@ mod local;
 mod results;
 mod sharing;
 mod store;
+#[cfg(test)]
+mod tests;
 
 pub use api::Api;
 pub use error::Error;

@@ -11,7 +11,8 @@ use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_core::v1::{Period, Question, Side};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::Evaluator;
-use muniment_findings::reports::{Cases, Listed, Reconciliation, ReviewOptions, Selection, Shown, TERMINALS};
+use muniment_findings::json::{CaseJson, ReconciliationJson, ViewJson};
+use muniment_findings::reports::{Cases, Listed, ReviewOptions, Selection, Shown, TERMINALS};
 use muniment_findings::search::corrected_since;
 use muniment_findings_cache::WithStore;
 use muniment_io::{UsageError, now};
@@ -19,9 +20,8 @@ use muniment_reader::search::BureauNames;
 use muniment_reader::{Basis, Ledger, Parties, Source};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 
-use crate::api::{Api, Shared, respond};
+use crate::api::{Api, Shared, respond, respond_sorted};
 use crate::failure::{Failure, invalid};
 
 /// How many exchanges or findings of each sort are listed, by default and at most.
@@ -71,10 +71,11 @@ impl Request {
 }
 
 #[derive(Serialize)]
-struct Reconciled {
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "Reconciliation"))]
+pub(crate) struct Reconciled<'a> {
     #[serde(flatten)]
-    report: Reconciliation,
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    report: ReconciliationJson<'a>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     matched_only_counted: bool,
 }
 
@@ -94,7 +95,7 @@ pub(crate) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Respons
     let is_stored = matched_only_counted || listed.count == 0;
     let chosen = if is_stored { source } else { WithStore::direct(source.ledger) };
     let report = chosen.reconciliation(&period, listed).await?;
-    respond(&Reconciled { report, matched_only_counted })
+    respond(&Reconciled { report: report.json(), matched_only_counted })
 }
 
 /// The JSON of `muniment report effectiveness`.
@@ -139,6 +140,14 @@ pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, F
     respond(&inbox.findings.inbox(request.count())?)
 }
 
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct CasesJson<'a> {
+    basis: Basis,
+    /// Ascending by leaf.
+    cases: Vec<CaseJson<'a>>,
+}
+
 /// The JSON of `muniment case list`.
 pub(crate) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, _) = Request::parse(&api, &body)?;
@@ -149,8 +158,13 @@ pub(crate) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, F
     list.retain(|case| bureau.is_none() || case.accused() == bureau);
 
     let basis = Basis { records: list.len(), ..basis };
-    let cases: Value = list.iter().map(|case| case.to_json(&bureaus)).collect();
-    respond(&json!({"basis": basis, "cases": cases}))
+    respond_sorted(&CasesJson { basis, cases: list.iter().map(|case| case.json(&bureaus)).collect() })
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "ViewList"))]
+pub(crate) struct ViewsJson<'a> {
+    views: Vec<ViewJson<'a>>,
 }
 
 /// The views of some leaves.
@@ -168,7 +182,7 @@ pub(crate) async fn views(State(api): Shared, body: Bytes) -> Result<Response, F
     let since = records.iter().map(|it| it.stub.accepted_at).min().unwrap_or_else(now);
     let mut evaluator = Evaluator::open(&ledger, since).await?;
     let views = evaluator.views(&records).await?;
-    respond(&json!({"views": views.iter().map(|view| view.to_json(&evaluator.bureaus)).collect::<Value>()}))
+    respond_sorted(&ViewsJson { views: views.iter().map(|view| view.json(&evaluator.bureaus)).collect() })
 }
 
 /// The exact names that stand for a bureau as provider or consumer.
@@ -185,6 +199,13 @@ pub(crate) async fn bureau_names(State(api): Shared, body: Bytes) -> Result<Resp
     };
     let parties = Parties::read(&api.client, ledger.freshness).await?;
     respond(&BureauNames::read(&ledger, &parties, wanted, &within).await?)
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct CorrectedMatchesJson {
+    corrected_away: Vec<u64>,
+    leaves: Vec<u64>,
 }
 
 /// The leaves that match the questions of a search only after correction. Of the request's `leaves`, which are the
@@ -206,9 +227,10 @@ pub(crate) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result
     let gained = evaluator.corrected_matches(&questions).await?;
     let lost = evaluator.corrected_away(&questions, request.leaves.into_iter().map(LeafIndex)).await?;
 
-    let gained: Value = gained.iter().map(|record| record.leaf.0).collect();
-    let lost: Value = lost.iter().map(|leaf| leaf.0).collect();
-    respond(&json!({"leaves": gained, "corrected_away": lost}))
+    respond(&CorrectedMatchesJson {
+        corrected_away: lost.iter().map(|leaf| leaf.0).collect(),
+        leaves: gained.iter().map(|record| record.leaf.0).collect(),
+    })
 }
 
 /// The JSON of `muniment authorisation review`.

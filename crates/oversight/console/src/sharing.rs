@@ -23,11 +23,13 @@ use muniment_sharing::waiting::{Agenda, GrantChange, Task, Urgency};
 use muniment_sharing::{Event, Sharing};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 
 pub(crate) use self::json::last_leaf;
+use self::json::{
+    ApplicationJson, DutyJson, EntryJson, EventJson, GrantChangeJson, GrantJson, LicenceTermJson,
+};
 use self::rows::Rows;
-use crate::api::{Api, Shared, respond};
+use crate::api::{Api, Shared, respond, respond_sorted};
 use crate::failure::{Code, Failure, invalid};
 
 /// A search of the catalogue gives so many entries.
@@ -70,6 +72,16 @@ async fn open<'a>(api: &'a Api, body: &[u8]) -> Result<(Request, Sharing<'a>), F
     Ok((request, api.sharing().await?))
 }
 
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct CatalogueJson<'a> {
+    entries: Vec<EntryJson<'a>>,
+    has_more: bool,
+    /// Whether the rules in force let every bureau read the others' entries.
+    is_common: bool,
+    incomplete: bool,
+}
+
 async fn catalogue(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let search = Search {
@@ -85,13 +97,13 @@ async fn catalogue(State(api): Shared, body: Bytes) -> Result<Response, Failure>
     };
     sharing.each_entry::<Failure>(search, ENTRIES_MAX + 1, add).await?;
 
-    let result = json!({
-        "entries": entries.iter().take(ENTRIES_MAX).map(json::entry).collect::<Value>(),
-        "has_more": entries.len() > ENTRIES_MAX,
-        "is_common": sharing.is_catalogue_common().await?,
-        "incomplete": sharing.caveat().is_some(),
-    });
-    respond(&result)
+    let is_common = sharing.is_catalogue_common().await?;
+    respond_sorted(&CatalogueJson {
+        entries: entries.iter().take(ENTRIES_MAX).map(EntryJson::of).collect(),
+        has_more: entries.len() > ENTRIES_MAX,
+        is_common,
+        incomplete: sharing.caveat().is_some(),
+    })
 }
 
 /// The titles of those of some data sets whose entries the bureau may read.
@@ -102,8 +114,16 @@ async fn titles(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     request.data_sets.retain(|code| Identifier::parse(code).is_ok());
     let entries = sharing.entries_of(&request.data_sets).await?;
 
-    let pairs = entries.iter().map(|entry| json!([entry.current.data_set, entry.current.title]));
-    respond(&pairs.collect::<Value>())
+    let pairs = entries.iter().map(|entry| (&entry.current.data_set, &entry.current.title));
+    respond(&pairs.collect::<Vec<_>>())
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct DataSetJson<'a> {
+    #[serde(flatten)]
+    entry: EntryJson<'a>,
+    history: Vec<EventJson<'a>>,
 }
 
 /// An entry with its history. It is `null` if there is none that the bureau may read.
@@ -111,15 +131,19 @@ async fn data_set(State(api): Shared, body: Bytes) -> Result<Response, Failure> 
     let (request, sharing) = open(&api, &body).await?;
     let code = request.data_set.ok_or_else(|| invalid("it needs a data set"))?;
 
-    let Some(entry) = sharing.entries_of(&[code]).await?.pop() else { return respond(&Value::Null) };
-    let mut result = json::entry(&entry);
-    result["history"] = json::history(&sharing.entry_history(&entry).await?);
-    respond(&result)
+    let Some(entry) = sharing.entries_of(&[code]).await?.pop() else { return respond(&()) };
+    let history = sharing.entry_history(&entry).await?;
+    respond_sorted(&DataSetJson {
+        entry: EntryJson::of(&entry),
+        history: history.iter().map(EventJson::of).collect(),
+    })
 }
 
 #[derive(Serialize)]
-struct Applications {
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct Applications {
     incomplete: bool,
+    #[cfg_attr(test, ts(as = "Vec<ApplicationJson<'static>>"))]
     applications: Vec<Box<RawValue>>,
 }
 
@@ -140,7 +164,7 @@ async fn applications(State(api): Shared, body: Bytes) -> Result<Response, Failu
             (),
             application.dossier.first.stub.submitter,
             "application",
-            &json::application(&application),
+            &ApplicationJson::of(&application),
         )
     };
     Box::pin(sharing.each_application(filter, add)).await?;
@@ -149,10 +173,13 @@ async fn applications(State(api): Shared, body: Bytes) -> Result<Response, Failu
 }
 
 #[derive(Serialize)]
-struct Grants {
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct Grants {
     incomplete: bool,
+    #[cfg_attr(test, ts(as = "Vec<GrantJson<'static>>"))]
     grants: Vec<Box<RawValue>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
     unshared: Option<Vec<String>>,
 }
 
@@ -170,7 +197,7 @@ async fn grants(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let mut rows = Rows::new(&sharing);
     let mut only = None;
     let add = |grant: Grant| {
-        rows.push((), grant.dossier.first.stub.submitter, "grant", &json::grant(&grant))?;
+        rows.push((), grant.dossier.first.stub.submitter, "grant", &GrantJson::of(&grant))?;
         only = request.leaf.map(|_| grant);
         Ok(())
     };
@@ -191,19 +218,23 @@ struct AgendaRows {
 
 impl Agenda for AgendaRows {
     fn add_task(&mut self, task: Task) -> muniment_sharing::Result<()> {
-        self.tasks.push(task.urgency(), task.bureau, task.kind.name(), &json::task(&task, self.now))
+        self.tasks.push(task.urgency(), task.bureau, task.kind.name(), &DutyJson::of(&task, self.now))
     }
 
     fn add_change(&mut self, change: GrantChange) -> muniment_sharing::Result<()> {
         let Event { bureau, action, .. } = change.event;
-        self.changes.push(change.effective_at(), bureau, action, &json::change(&change))
+        self.changes.push(change.effective_at(), bureau, action, &GrantChangeJson::of(&change))
     }
 }
 
 #[derive(Serialize)]
-struct Waiting {
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "Agenda"))]
+pub(crate) struct Waiting {
     incomplete: bool,
+    /// The earliest due first.
+    #[cfg_attr(test, ts(as = "Vec<DutyJson<'static>>"))]
     tasks: Vec<Box<RawValue>>,
+    #[cfg_attr(test, ts(as = "Vec<GrantChangeJson<'static>>"))]
     changes: Vec<Box<RawValue>>,
     calendars: BTreeSet<YearBasis>,
 }
@@ -219,23 +250,41 @@ async fn waiting(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     respond(&Waiting { incomplete, tasks: rows.tasks.sorted(), changes: rows.changes.sorted(), calendars })
 }
 
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct LicenceStateJson<'a> {
+    /// As records spell it.
+    number: &'a str,
+    issuer: &'a str,
+    has_owner: bool,
+    #[cfg_attr(test, ts(type = "LicenceStatus"))]
+    status: &'static str,
+    /// The current term and the future ones, if the bureau may read them.
+    terms: Vec<LicenceTermJson>,
+}
+
 /// A licence's present state, by its typed issuer and number.
 async fn licence(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let issuer = sharing.sought_party(&request.issuer)?;
     let number: Number = request.number.parse().map_err(|why| Failure::refused(Code::InvalidNumber, why))?;
 
-    let mut result =
-        json!({"number": number.preferred(), "status": LicenceStatus::Unknown.name(), "terms": []});
+    let mut result = LicenceStateJson {
+        number: number.preferred(),
+        issuer: &issuer,
+        has_owner: sharing.parties.owner(&issuer).is_some(),
+        status: LicenceStatus::Unknown.name(),
+        terms: Vec::new(),
+    };
+
     for spelled in number.spellings() {
         let state = Box::pin(sharing.licence_state(&issuer, spelled)).await?;
         if state.status != LicenceStatus::Unknown {
-            result = json::licence(spelled, &state);
+            result.number = spelled;
+            result.status = state.status.name();
+            result.terms = state.licence.as_ref().map(LicenceTermJson::all_of).unwrap_or_default();
             break;
         }
     }
-
-    result["has_owner"] = sharing.parties.owner(&issuer).is_some().into();
-    result["issuer"] = issuer.into();
-    respond(&result)
+    respond_sorted(&result)
 }

@@ -9,10 +9,9 @@ use muniment_client::Client;
 use muniment_findings_cache::{Follower, Need, WithStore};
 use muniment_reader::Ledger;
 use parking_lot::Mutex;
-use serde_json::json;
 
 use crate::api::Api;
-use crate::failure::{Failure, FailureClass};
+use crate::failure::{Failure, FailureClass, FillProgress};
 
 /// With fewer leaves, a direct read takes a second or two.
 const LARGE_TREE_SIZE: u64 = 20_000;
@@ -92,7 +91,7 @@ impl SharedStore {
         let progress = match activity {
             Activity::Idle if !Follower::is_filling(&self.dir) => return None,
             Activity::Idle | Activity::Starting => None,
-            Activity::Reading { done, total } => Some(json!({"done": done, "total": total})),
+            Activity::Reading { done, total } => Some(FillProgress { done, total }),
         };
 
         let mut failure = Failure::new(
@@ -155,6 +154,8 @@ async fn open<'a>(
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]

@@ -11,13 +11,15 @@ use std::collections::BTreeMap;
 use chrono::NaiveDate;
 use muniment_core::UnixMillis;
 use muniment_reader::Bureaus;
-use serde_json::{Map, Value, json};
+use serde::Serialize;
 
 pub use self::audience::Audience;
 pub(crate) use self::audience::Whose;
-use self::paperwork::Paperwork;
+use self::paperwork::{LateBureauJson, Paperwork};
 use self::pilot::Pilot;
-use self::reporting::Reporting;
+pub(crate) use self::pilot::PilotJson;
+use self::reporting::{BureauReportingJson, Reporting};
+use self::states::PairStatesJson;
 pub use self::states::is_counted;
 pub(crate) use self::states::{Span, States, Subject};
 use crate::exchanges::{Exchange, Report};
@@ -112,23 +114,19 @@ impl Figures {
         by_local_day(&self.times)
     }
 
-    pub(crate) fn days_to_json(&self) -> Value {
-        self.pilot_by_day()
-            .iter()
-            .map(|(day, pilot)| json!({"day": day.to_string(), "pilot": pilot.to_json()}))
-            .collect()
+    pub(crate) fn days_json(&self) -> Vec<PilotDayJson> {
+        let days = self.pilot_by_day().into_iter();
+        days.map(|(day, pilot)| PilotDayJson { day: day.to_string(), pilot: pilot.json() }).collect()
     }
 
-    /// The fields that the JSON of every report has.
-    pub(crate) fn to_json(&self, audience: Audience, bureaus: &Bureaus) -> Map<String, Value> {
-        let fields = [
-            ("reader", json!(audience)),
-            ("states", self.states.to_json(bureaus)),
-            ("late_paperwork", self.paperwork.to_json(bureaus)),
-            ("pilot", self.pilot().to_json()),
-            ("facts", self.reporting.to_json(bureaus)),
-        ];
-        fields.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
+    pub(crate) fn json(&self, audience: Audience, bureaus: &Bureaus) -> FindingTotalsJson {
+        FindingTotalsJson {
+            facts: self.reporting.json(bureaus),
+            late_paperwork: self.paperwork.json(bureaus),
+            pilot: self.pilot().json(),
+            reader: audience,
+            states: self.states.json(bureaus),
+        }
     }
 
     /// A bureau's cells in a CSV file, with their columns. Without a bureau, all are 0.
@@ -173,4 +171,24 @@ impl Figures {
         }
         lines
     }
+}
+
+/// The fields that the JSON of every report has.
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct FindingTotalsJson {
+    facts: Vec<BureauReportingJson>,
+    late_paperwork: Vec<LateBureauJson>,
+    /// It covers the whole pilot only for a reader of all records.
+    pilot: PilotJson,
+    reader: Audience,
+    states: Vec<PairStatesJson>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct PilotDayJson {
+    /// Such as `2026-12-16`, in the program's time zone.
+    day: String,
+    pilot: PilotJson,
 }

@@ -1,6 +1,6 @@
 //! A finding: what the software noticed in a record, whom it concerns, and what people have said about it.
 
-mod json;
+pub(crate) mod json;
 mod state;
 mod words;
 
@@ -115,6 +115,7 @@ pub struct Finding {
 
 /// Whose records show a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum ShownBy {
     /// Both sides'.

@@ -3,10 +3,10 @@
 //! The ledger accepts a reply from any bureau about any leaf, so everything here is looked up by the bureau
 //! that a finding concerns. Corrections of replies and cases change nothing: a new record replaces them.
 
-mod case;
+pub(crate) mod case;
 mod decision;
 mod dismissals;
-mod reply;
+pub(crate) mod reply;
 mod retries;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -64,6 +64,7 @@ mod figures;
 mod finding;
 pub mod follow_up;
 pub mod grants;
+pub mod json;
 mod known;
 pub mod licences;
 mod local_days;

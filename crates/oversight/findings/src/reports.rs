@@ -2,9 +2,9 @@
 
 mod cases;
 mod delays;
-mod effectiveness;
-mod findings;
-mod reconciliation;
+pub(crate) mod effectiveness;
+pub(crate) mod findings;
+pub(crate) mod reconciliation;
 mod review;
 
 use std::cell::RefCell;

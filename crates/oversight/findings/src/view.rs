@@ -14,10 +14,14 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::finding::Finding;
+use crate::finding::json::FindingJson;
+use crate::follow_up::reply::ReplyJson;
 use crate::follow_up::{Case, Reply};
+use crate::json::CaseJson;
 
 /// Whether a record's submitter may speak for the name of its side. The strongest voice comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Voice {
     /// It owns the name, or the record speaks for no party.
@@ -49,6 +53,7 @@ impl Voice {
 
 /// Something that could not be read, applied or confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Remark {
     /// The flags are those from before a correction.
@@ -192,20 +197,49 @@ impl View {
     /// The view as JSON.
     #[must_use]
     pub fn to_json(&self, bureaus: &Bureaus) -> Value {
+        json!(self.json(bureaus))
+    }
+
+    /// The fields of its JSON.
+    #[must_use]
+    pub fn json(&self, bureaus: &Bureaus) -> ViewJson<'_> {
         let party = self.speaks_for();
         let owner = |party: &Party| match self.voice {
             Some(Voice::Own) => Some(self.submitter),
             Some(Voice::ThirdParty) => party.owner.or(party.owners.last().copied()),
             _ => None,
         };
-        json!({
-            "leaf": self.leaf.0, "submitter": self.submitter, "voice": self.voice,
-            "name": party.map(|it| &it.name), "owner": party.and_then(owner),
-            "corrections": self.corrections, "rechecked_flags": self.rechecked.map(flags),
-            "findings": self.findings.iter().map(|it| it.json(bureaus)).collect::<Vec<_>>(),
-            "remarks": self.remarks,
-            "replies": self.replies.iter().map(|it| it.to_json(bureaus)).collect::<Value>(),
-            "cases": self.cases.iter().map(|it| it.to_json(bureaus)).collect::<Value>(),
-        })
+
+        ViewJson {
+            leaf: self.leaf.0,
+            submitter: self.submitter,
+            voice: self.voice,
+            name: party.map(|party| party.name.as_str()),
+            owner: party.and_then(owner),
+            corrections: &self.corrections,
+            rechecked_flags: self.rechecked.map(flags),
+            findings: self.findings.iter().map(|finding| finding.json(bureaus)).collect(),
+            remarks: &self.remarks,
+            replies: self.replies.iter().map(|reply| reply.json(bureaus)).collect(),
+            cases: self.cases.iter().map(|case| case.json(bureaus)).collect(),
+        }
     }
+}
+
+/// The JSON of a [`View`].
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct ViewJson<'a> {
+    leaf: u64,
+    submitter: u32,
+    voice: Option<Voice>,
+    /// The name for which the record speaks.
+    name: Option<&'a str>,
+    owner: Option<u32>,
+    corrections: &'a [Corrected],
+    rechecked_flags: Option<Vec<String>>,
+    findings: Vec<FindingJson<'a>>,
+    remarks: &'a BTreeSet<Remark>,
+    replies: Vec<ReplyJson<'a>>,
+    cases: Vec<CaseJson<'a>>,
 }

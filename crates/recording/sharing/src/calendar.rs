@@ -26,6 +26,7 @@ pub struct Calendar {
 
 /// Which calendar applies to a year.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct YearBasis {
     /// The year.
     pub year: i32,

@@ -121,7 +121,7 @@ pub enum RefusalCode {
     Unchanged,
     /// The period ends before it begins.
     WrongPeriod,
-    /// The data sets cannot be asked of one other provider.
+    /// A data set has another provider than the one that is asked.
     WrongProvider,
     /// The grantee is the grantor.
     OwnData,

@@ -16,17 +16,18 @@ pub struct Warning {
 
 /// The name of a [`Warning`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum WarningCode {
     /// The change takes effect in the past.
     Backdated,
     /// The grant's end is in the past.
     Expired,
-    /// Another grant between the same parties overlaps it.
+    /// The grantee has another grant for the same data.
     Parallel,
     /// An application for the same data still waits for its answer.
     StillWaits,
-    /// Grants or applications depend on the data set.
+    /// Further uses are flagged, even under the grants in force.
     EndsSharing,
     /// The applicant is on no bureau's party list.
     UnlistedApplicant,

@@ -14,6 +14,7 @@ use crate::words::kind_name;
 
 /// One correction of a record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct Corrected {
     /// The correction's leaf.
     pub leaf: u64,
@@ -21,7 +22,7 @@ pub struct Corrected {
     /// The record's value, or that of the previous correction of this field. Empty if there is none.
     was: String,
     value: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     reason: String,
 }
 

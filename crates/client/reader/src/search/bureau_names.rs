@@ -17,6 +17,7 @@ use crate::{Parties, Result, Source};
 
 /// The exact names that stand for a bureau as provider or consumer.
 #[derive(Debug, Default, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct BureauNames {
     /// Its own names, those on its party list, and those under its prefixes that occur in the period.
     pub(super) names: Vec<String>,

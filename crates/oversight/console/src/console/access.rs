@@ -67,6 +67,7 @@ const REPORTS: [&str; 10] = [
 
 /// The person who makes a call, with the roles that the settings give at that moment.
 #[derive(Clone, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 pub(crate) struct Staff {
     pub(super) subject: String,
     roles: BTreeSet<Role>,
@@ -79,8 +80,10 @@ impl Staff {
     }
 
     pub(super) fn need(&self, role: Role) -> Result<(), Failure> {
-        let what = || format!("this needs the role {}", serde_json::json!(role));
-        self.roles.contains(&role).then_some(()).ok_or_else(|| Failure::refused(Code::NoRole, what()))
+        if self.roles.contains(&role) {
+            return Ok(());
+        }
+        Err(Failure::refused(Code::NoRole, format!("this needs the role {}", serde_json::to_string(&role)?)))
     }
 }
 

@@ -12,8 +12,7 @@ use muniment_core::{Reason, Verdict};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use super::access::Staff;
 use super::drafts::{Outcome, Write};
@@ -29,6 +28,13 @@ struct Request {
     id: String,
 }
 
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct ConfirmedJson {
+    /// One for each record.
+    leaves: Vec<u64>,
+}
+
 pub(super) async fn confirm(
     State(console): Shared,
     Extension(staff): Extension<Staff>,
@@ -39,7 +45,7 @@ pub(super) async fn confirm(
     // In a task of its own, a write is finished and logged even if the browser goes away.
     let written = tokio::spawn(record(console, write)).await;
     let leaves = written.map_err(|error| Failure::from(error).with_recorded(Recorded::Unknown))??;
-    respond(&json!({"leaves": leaves}))
+    respond(&ConfirmedJson { leaves })
 }
 
 async fn record(console: Arc<Console>, write: Arc<Write>) -> Result<Vec<u64>, Failure> {

@@ -21,7 +21,6 @@ use muniment_findings::Evaluator;
 use muniment_findings::search::corrected_since;
 use muniment_io::UsageError;
 use serde::Deserialize;
-use serde_json::json;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
@@ -92,7 +91,7 @@ pub(super) async fn export(
         .header(header::CONTENT_TYPE, "application/zip")
         .header(header::CONTENT_LENGTH, bytes)
         .header("x-muniment-not-stamped", not_stamped)
-        .header("x-muniment-warnings", STANDARD.encode(json!(Vec::from_iter(shortened)).to_string()));
+        .header("x-muniment-warnings", STANDARD.encode(serde_json::to_string(&Vec::from_iter(shortened))?));
     Ok(response.body(Body::from_stream(stream::try_unfold(file, next_chunk)))?)
 }
 

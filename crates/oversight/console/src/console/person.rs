@@ -14,18 +14,18 @@ use muniment_core::identifier::Identifier;
 use muniment_core::tag::{Person, TagKeys};
 use muniment_findings::RefusalCode;
 use muniment_findings::citizen::{Usage, Use};
+use muniment_findings::json::ViewJson;
 use muniment_io::tag_keys;
 use muniment_reader::words::kind_name;
 use muniment_reader::{Ledger, Proof};
 use muniment_sharing::Sharing;
-use serde::Deserialize;
-use serde_json::{Value, json};
+use serde::{Deserialize, Serialize};
 
 use super::access::Staff;
 use super::settings::{Role, Settings};
 use super::{Console, Login, Shared};
 use crate::Error;
-use crate::api::respond;
+use crate::api::respond_sorted;
 use crate::failure::{Code, Failure, invalid};
 
 /// The scheme of a number that is typed without one.
@@ -35,6 +35,15 @@ const DEFAULT_SCHEME: &str = "cn-id";
 #[serde(deny_unknown_fields)]
 struct Request {
     identifier: String,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(crate) struct UsageJson<'a> {
+    years: BTreeSet<u16>,
+    uses: Vec<UseJson<'a>>,
+    not_covered: BTreeSet<&'static str>,
+    may_lack_decisions: bool,
 }
 
 pub(super) async fn uses(
@@ -62,13 +71,13 @@ pub(super) async fn uses(
 
     let sharing = Box::pin(Sharing::open(ledger.client, ledger.freshness)).await?;
     let titles = titles(&sharing, &usage.uses).await?;
-    let uses = usage.uses.iter().map(|used| use_json(used, titles.get(&used.current.what), &sharing));
-    respond(&json!({
-        "years": years,
-        "uses": uses.collect::<Value>(),
-        "not_covered": usage.not_covered.iter().map(|(code, _)| *code).collect::<BTreeSet<_>>(),
-        "may_lack_decisions": usage.may_lack_decisions,
-    }))
+    let uses = usage.uses.iter().map(|used| UseJson::of(used, titles.get(&used.current.what), &sharing));
+    respond_sorted(&UsageJson {
+        years,
+        uses: uses.collect(),
+        not_covered: usage.not_covered.iter().map(|(code, _)| *code).collect(),
+        may_lack_decisions: usage.may_lack_decisions,
+    })
 }
 
 fn person(typed: &str) -> Result<Person, Failure> {
@@ -87,26 +96,52 @@ async fn titles(sharing: &Sharing<'_>, uses: &[Use]) -> Result<BTreeMap<String, 
     Ok(entries.into_iter().map(|entry| (entry.current.data_set, entry.current.title)).collect())
 }
 
-/// Any bureau can report a licence's use, in any name and with any text. The letter bears this bureau's seal, so it
-/// repeats another's words only if that bureau answers for the name.
-fn use_json(used: &Use, title: Option<&String>, sharing: &Sharing<'_>) -> Value {
-    let reporter = used.record.stub.submitter;
-    let is_own = sharing.client.bureau() == Some(reporter);
-    let is_vouched = is_own || sharing.parties.owner(&used.current.used_by) == Some(reporter);
+/// Its values are those after corrections.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "PersonUse"))]
+struct UseJson<'a> {
+    leaf: u64,
+    kind: &'static str,
+    reporter: u32,
+    from_ms: u64,
+    /// There is none if another bureau reported it in a name that it does not answer for.
+    used_by: Option<&'a str>,
+    source: &'a str,
+    /// The data set or the licence.
+    what: &'a str,
+    title: Option<&'a String>,
+    purpose: &'a str,
+    matter: &'a str,
+    outcome: &'a str,
+    view: ViewJson<'a>,
+}
 
-    let mut fields = json!(used.current);
-    if !is_vouched {
-        fields["used_by"] = Value::Null;
-        fields["purpose"] = "".into();
-        fields["matter"] = "".into();
+impl<'a> UseJson<'a> {
+    fn of(used: &'a Use, title: Option<&'a String>, sharing: &Sharing<'_>) -> Self {
+        let current = &used.current;
+        let reporter = used.record.stub.submitter;
+
+        // Any bureau can report a licence's use, in any name and with any text. The letter bears this bureau's seal,
+        // so it repeats another's words only if that bureau answers for the name.
+        let is_own = sharing.client.bureau() == Some(reporter);
+        let is_vouched = is_own || sharing.parties.owner(&current.used_by) == Some(reporter);
+        let vouched = |text: &'a str| is_vouched.then_some(text);
+
+        Self {
+            leaf: used.record.leaf.0,
+            kind: kind_name(used.record.stub.kind),
+            reporter: reporter.0,
+            from_ms: current.from_ms,
+            used_by: vouched(&current.used_by),
+            source: &current.source,
+            what: &current.what,
+            title,
+            purpose: vouched(&current.purpose).unwrap_or_default(),
+            matter: vouched(&current.matter).unwrap_or_default(),
+            outcome: &current.outcome,
+            view: used.view.json(&sharing.bureaus),
+        }
     }
-
-    fields["leaf"] = used.record.leaf.0.into();
-    fields["kind"] = kind_name(used.record.stub.kind).into();
-    fields["reporter"] = reporter.0.into();
-    fields["title"] = json!(title);
-    fields["view"] = used.view.to_json(&sharing.bureaus);
-    fields
 }
 
 impl Console {

@@ -19,14 +19,13 @@ use muniment_io::now;
 use muniment_sharing::{Draft, Warning, WarningCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
 
 use super::access::Staff;
 use super::actor::actor;
 use super::drafts::{Outcome, Write};
 use super::settings::Role;
 use super::{Console, Shared};
-use crate::api::respond;
+use crate::api::respond_sorted;
 use crate::failure::{Code, Failure, invalid};
 use crate::random;
 use crate::sharing::last_leaf;
@@ -47,6 +46,7 @@ pub(super) trait Action: DeserializeOwned + Send + 'static {
 
 /// Besides auditors and supervisors, who can read a write.
 #[derive(Clone, Copy, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Readers {
     /// All who can read the record that it answers.
@@ -63,6 +63,7 @@ pub(super) enum Readers {
 
 /// A consequence of a reply, a case or a closing that the person may not expect.
 #[derive(Clone, Copy, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub(super) enum NoteCode {
     StillAccepted,
@@ -77,6 +78,7 @@ pub(super) enum NoteCode {
 }
 
 #[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 enum ShownWarningCode {
     /// The warning has only its English text.
@@ -136,34 +138,71 @@ async fn prepare<A: Action>(
             "it needs too many records: choose a shorter period",
         ));
     }
+
     let at = now();
     let tag =
         console.tag(&staff.subject, at).map_err(|error| Failure::refused(Code::NoKey, error.to_string()))?;
     let complete = |record| Record { actor: Some(actor(tag)), occurred_at: Some(Time::at(at)), ..record };
     let batch = console.api.client.prepare_batch(records.into_iter().map(complete)).map_err(refusal)?;
-    let (id, records) = (
-        Hash(random()?).to_string(),
-        Vec::from_iter(batch.records.iter().map(|it| STANDARD.encode(&it.bytes))),
-    );
-    let note = |(code, leaves): &(NoteCode, Vec<LeafIndex>)| json!({"code": code, "leaves": Vec::from_iter(leaves.iter().map(|it| it.0))});
-    let notes = Vec::from_iter(notes.iter().filter(|it| !it.1.is_empty()).map(note));
-    let shown = json!({
-        "id": id,
-        "records": records,
-        "covers": about.len(),
-        "readers": readers,
-        "notes": notes,
-        "warnings": warnings.iter().map(warning_json).collect::<Value>(),
-    });
-    let (subject, outcome) = (staff.subject, Outcome::Nothing.into());
-    let write = Write { subject, role: A::ROLE, route: A::ROUTE, about, history, batch, outcome };
+
+    let id = Hash(random()?).to_string();
+    let notes = notes.into_iter().filter(|(_, leaves)| !leaves.is_empty());
+    let shown = PreparedJson {
+        id: id.clone(),
+        records: batch.records.iter().map(|record| STANDARD.encode(&record.bytes)).collect(),
+        covers: about.len(),
+        readers,
+        notes: notes.map(|(code, leaves)| NoteJson { code, leaves: numbers(&leaves) }).collect(),
+        warnings: warnings.into_iter().map(WarningJson::of).collect(),
+    };
+
+    let outcome = Outcome::Nothing.into();
+    let write =
+        Write { subject: staff.subject, role: A::ROLE, route: A::ROUTE, about, history, batch, outcome };
     console.drafts.lock().add(id, write, Instant::now());
-    respond(&shown)
+    respond_sorted(&shown)
 }
 
-fn warning_json(Warning { text, code, leaves }: &Warning) -> Value {
-    let leaves = Vec::from_iter(leaves.iter().map(|leaf| leaf.0));
-    json!({"code": code.map_or(ShownWarningCode::Unworded, ShownWarningCode::Worded), "leaves": leaves, "text": text})
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "SentPrepared"))]
+pub(crate) struct PreparedJson {
+    id: String,
+    /// In base64.
+    records: Vec<String>,
+    /// How many findings, records or grants it is about.
+    covers: usize,
+    readers: Readers,
+    notes: Vec<NoteJson>,
+    warnings: Vec<WarningJson>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct NoteJson {
+    code: NoteCode,
+    leaves: Vec<u64>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct WarningJson {
+    code: ShownWarningCode,
+    leaves: Vec<u64>,
+    text: String,
+}
+
+impl WarningJson {
+    fn of(Warning { text, code, leaves }: Warning) -> Self {
+        Self {
+            code: code.map_or(ShownWarningCode::Unworded, ShownWarningCode::Worded),
+            leaves: numbers(&leaves),
+            text,
+        }
+    }
+}
+
+fn numbers(leaves: &[LeafIndex]) -> Vec<u64> {
+    leaves.iter().map(|leaf| leaf.0).collect()
 }
 
 /// Fails if a thing has a later record than the one that the person saw. A form would otherwise undo that change.

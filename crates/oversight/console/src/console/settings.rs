@@ -16,6 +16,7 @@ const FORMAT: &str = "the keys are contexts, context, socket, address, keys and 
 
 /// What a person may do. Every role reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "StaffRole"))]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Role {
     Reader,

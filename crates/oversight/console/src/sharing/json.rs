@@ -1,153 +1,313 @@
-//! The JSON of entries, applications, grants, tasks and licences. `explorer/src/app/sharing/things.ts` has its types.
+//! The JSON of entries, applications, grants, tasks and licences.
 
 use muniment_client::Dossier;
 use muniment_core::UnixMillis;
 use muniment_core::v1::{AuthorisationGranted, Period};
+use muniment_reader::GrantState;
 use muniment_sharing::Event;
 use muniment_sharing::application::{Application, State};
 use muniment_sharing::catalogue::Entry;
 use muniment_sharing::grant::Grant;
-use muniment_sharing::licence::{Licence, LicenceState, stated};
+use muniment_sharing::licence::{Licence, stated};
 use muniment_sharing::waiting::{GrantChange, Task};
-use serde_json::{Value, json};
+use serde::Serialize;
 
-/// Adds what all dossiers have. A form sends `last_leaf` back, to say which state its person saw.
-fn of_dossier(dossier: &Dossier, mut fields: Value) -> Value {
-    fields["leaf"] = dossier.first.leaf.0.into();
-    fields["last_leaf"] = last_leaf(dossier).into();
-    fields["provider_bureau"] = dossier.provider_bureau.map(|bureau| bureau.0).into();
-    fields["consumer_bureau"] = dossier.consumer_bureau.map(|bureau| bureau.0).into();
-    fields["confidential"] = dossier.first.stub.confidential.into();
-    fields
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct DossierJson {
+    leaf: u64,
+    /// A form sends it back, to say which state its person saw.
+    last_leaf: u64,
+    provider_bureau: Option<u32>,
+    consumer_bureau: Option<u32>,
+    confidential: bool,
+}
+
+impl DossierJson {
+    fn of(dossier: &Dossier) -> Self {
+        Self {
+            leaf: dossier.first.leaf.0,
+            last_leaf: last_leaf(dossier),
+            provider_bureau: dossier.provider_bureau.map(|bureau| bureau.0),
+            consumer_bureau: dossier.consumer_bureau.map(|bureau| bureau.0),
+            confidential: dossier.first.stub.confidential,
+        }
+    }
 }
 
 pub(crate) fn last_leaf(dossier: &Dossier) -> u64 {
     dossier.later.last().unwrap_or(&dossier.first).leaf.0
 }
 
-fn period(period: Option<Period>) -> Value {
-    let Period { from_ms, to_ms } = period.unwrap_or_default();
-    json!({"from_ms": from_ms, "to_ms": to_ms})
+/// An end of 0 is open.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct PeriodJson {
+    from_ms: u64,
+    to_ms: u64,
 }
 
-fn event(event: &Event) -> Value {
-    let mut fields = json!(event);
-    fields["bureau"] = event.bureau.0.into();
-    fields
+impl PeriodJson {
+    const fn of(Period { from_ms, to_ms }: Period) -> Self {
+        Self { from_ms, to_ms }
+    }
 }
 
-pub(super) fn history(events: &[Event]) -> Value {
-    events.iter().map(event).collect()
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct EventJson<'a> {
+    leaf: u64,
+    #[cfg_attr(
+        test,
+        ts(
+            type = "'published' | 'updated' | 'withdrawn' | 'submitted' | 'refused' | 'granted' | 'amended' \
+                   | 'suspended' | 'resumed' | 'revoked'"
+        )
+    )]
+    action: &'static str,
+    by: &'a str,
+    bureau: u32,
+    accepted_at_ms: u64,
+    /// When it takes effect, if that is later.
+    effective_ms: Option<u64>,
+    reason: &'a str,
 }
 
-pub(super) fn entry(entry: &Entry) -> Value {
-    let current = &entry.current;
-    let items = current.items.iter().map(|item| json!({"code": item.code, "name": item.name}));
-
-    let fields = json!({
-        "data_set": current.data_set,
-        "title": current.title,
-        "provider": current.provider,
-        "state": entry.state(),
-        "share_class": current.share_class().as_str_name().trim_start_matches("SHARE_CLASS_"),
-        "condition": current.condition,
-        "personal_data": current.personal_data,
-        "items": items.collect::<Value>(),
-    });
-    of_dossier(&entry.dossier, fields)
+impl<'a> EventJson<'a> {
+    pub(super) fn of(event: &'a Event) -> Self {
+        Self {
+            leaf: event.leaf,
+            action: event.action,
+            by: &event.by,
+            bureau: event.bureau.0,
+            accepted_at_ms: event.accepted_at_ms,
+            effective_ms: event.effective_ms,
+            reason: &event.reason,
+        }
+    }
 }
 
-pub(super) fn application(application: &Application) -> Value {
-    let terms = &application.terms;
-    let grant = if let State::Approved(grant) = application.state { Some(grant.0) } else { None };
-
-    let fields = json!({
-        "state": application.state.name(),
-        "grant": grant,
-        "provider": application.dossier.provider,
-        "applicant": terms.applicant,
-        "data_sets": terms.data_sets,
-        "items": terms.items,
-        "purposes": terms.purposes,
-        "basis": terms.basis,
-        "scenario": terms.scenario,
-        "scope": terms.scope,
-        "period": period(terms.period),
-        "rows_per_month": terms.expected_rows_per_month,
-        "history": history(&application.history),
-    });
-    of_dossier(&application.dossier, fields)
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct ItemJson<'a> {
+    code: &'a str,
+    name: &'a str,
 }
 
-fn terms(terms: &AuthorisationGranted) -> Value {
-    json!({
-        "grantor": terms.grantor,
-        "grantee": terms.grantee,
-        "processor": terms.processor,
-        "data_sets": terms.data_sets,
-        "items": terms.items,
-        "purposes": terms.purposes,
-        "basis": terms.legal_basis,
-        "period": period(terms.valid),
-        "quota_rows": terms.quota_rows,
-        "onward_allowed": terms.onward_allowed,
-    })
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct EntryJson<'a> {
+    #[serde(flatten)]
+    dossier: DossierJson,
+    data_set: &'a str,
+    title: &'a str,
+    provider: &'a str,
+    #[cfg_attr(test, ts(type = "'published' | 'withdrawn'"))]
+    state: &'static str,
+    #[cfg_attr(test, ts(type = "'UNCONDITIONAL' | 'CONDITIONAL' | 'NOT_SHARED'"))]
+    share_class: &'static str,
+    condition: &'a str,
+    personal_data: bool,
+    items: Vec<ItemJson<'a>>,
 }
 
-pub(super) fn grant(grant: &Grant) -> Value {
-    let scheduled = Some(grant.newest_terms()).filter(|newest| *newest != grant.terms());
-
-    let fields = json!({
-        "state": grant.state(),
-        "has_ended": grant.has_ended(),
-        "terms": terms(grant.terms()),
-        "scheduled_terms": scheduled.map(terms),
-        "application": grant.terms().application.map(|leaf| leaf.index),
-        "history": history(&grant.history),
-        "now_ms": grant.now.0,
-    });
-    of_dossier(&grant.dossier, fields)
+impl<'a> EntryJson<'a> {
+    pub(super) fn of(entry: &'a Entry) -> Self {
+        let current = &entry.current;
+        Self {
+            dossier: DossierJson::of(&entry.dossier),
+            data_set: &current.data_set,
+            title: &current.title,
+            provider: &current.provider,
+            state: entry.state(),
+            share_class: current.share_class().as_str_name().trim_start_matches("SHARE_CLASS_"),
+            condition: &current.condition,
+            personal_data: current.personal_data,
+            items: current.items.iter().map(|item| ItemJson { code: &item.code, name: &item.name }).collect(),
+        }
+    }
 }
 
-pub(super) fn task(task: &Task, now: UnixMillis) -> Value {
-    json!({
-        "kind": task.kind.name(),
-        "leaf": task.leaf.0,
-        "state": task.state(now),
-        "bureau": task.bureau.0,
-        "data_sets": task.topic.data_sets,
-        "text": task.topic.text,
-        "grant": task.topic.grant.map(|grant| grant.0),
-        "due_day": task.due.as_ref().map(|due| due.day.to_string()),
-        "due_ms": task.due.as_ref().and_then(|due| due.time).map(|time| time.0),
-        "wanted_by_ms": task.wanted_by.map(|time| time.0),
-    })
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct ApplicationJson<'a> {
+    #[serde(flatten)]
+    dossier: DossierJson,
+    #[cfg_attr(test, ts(type = "'waiting' | 'approved' | 'refused' | 'withdrawn' | 'lapsed' | 'closed'"))]
+    state: &'static str,
+    grant: Option<u64>,
+    provider: &'a str,
+    applicant: &'a str,
+    data_sets: &'a [String],
+    items: &'a [String],
+    purposes: &'a [String],
+    basis: &'a str,
+    scenario: &'a str,
+    scope: &'a str,
+    period: PeriodJson,
+    rows_per_month: u64,
+    history: Vec<EventJson<'a>>,
 }
 
-pub(super) fn change(change: &GrantChange) -> Value {
-    json!({
-        "grant": change.grant.0,
-        "data_sets": change.data_sets,
-        "event": event(&change.event),
-    })
+impl<'a> ApplicationJson<'a> {
+    pub(super) fn of(application: &'a Application) -> Self {
+        let terms = &application.terms;
+        Self {
+            dossier: DossierJson::of(&application.dossier),
+            state: application.state.name(),
+            grant: if let State::Approved(grant) = application.state { Some(grant.0) } else { None },
+            provider: &application.dossier.provider,
+            applicant: &terms.applicant,
+            data_sets: &terms.data_sets,
+            items: &terms.items,
+            purposes: &terms.purposes,
+            basis: &terms.basis,
+            scenario: &terms.scenario,
+            scope: &terms.scope,
+            period: PeriodJson::of(terms.period.unwrap_or_default()),
+            rows_per_month: terms.expected_rows_per_month,
+            history: application.history.iter().map(EventJson::of).collect(),
+        }
+    }
 }
 
-pub(super) fn licence(number: &str, state: &LicenceState) -> Value {
-    let terms = state.licence.as_ref().map_or_else(|| json!([]), licence_terms);
-    json!({"number": number, "status": state.status.name(), "terms": terms})
+/// An empty list of items or purposes sets no limit, nor does a quota of 0.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+struct TermsJson<'a> {
+    grantor: &'a str,
+    grantee: &'a str,
+    processor: &'a str,
+    data_sets: &'a [String],
+    items: &'a [String],
+    purposes: &'a [String],
+    basis: &'a str,
+    period: PeriodJson,
+    quota_rows: u64,
+    onward_allowed: bool,
 }
 
-/// The current term, and then the future ones.
-fn licence_terms(licence: &Licence) -> Value {
-    let terms = licence.terms().map(|term| {
-        let suspensions = licence.suspensions(term).map(|suspension| period(Some(stated(suspension))));
-        json!({
-            "type": term.r#type,
-            "period": period(Some(stated(&term.valid))),
-            "consent_required": term.consent_required,
-            "suspensions": suspensions.collect::<Value>(),
-            "revoked_from_ms": term.revoked_from.map(|from| from.0),
-        })
-    });
-    terms.collect()
+impl<'a> TermsJson<'a> {
+    fn of(terms: &'a AuthorisationGranted) -> Self {
+        Self {
+            grantor: &terms.grantor,
+            grantee: &terms.grantee,
+            processor: &terms.processor,
+            data_sets: &terms.data_sets,
+            items: &terms.items,
+            purposes: &terms.purposes,
+            basis: &terms.legal_basis,
+            period: PeriodJson::of(terms.valid.unwrap_or_default()),
+            quota_rows: terms.quota_rows,
+            onward_allowed: terms.onward_allowed,
+        }
+    }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct GrantJson<'a> {
+    #[serde(flatten)]
+    dossier: DossierJson,
+    #[cfg_attr(test, ts(type = "GrantState"))]
+    state: GrantState,
+    has_ended: bool,
+    terms: TermsJson<'a>,
+    scheduled_terms: Option<TermsJson<'a>>,
+    application: Option<u64>,
+    history: Vec<EventJson<'a>>,
+    now_ms: u64,
+}
+
+impl<'a> GrantJson<'a> {
+    pub(super) fn of(grant: &'a Grant) -> Self {
+        let scheduled = Some(grant.newest_terms()).filter(|newest| *newest != grant.terms());
+        Self {
+            dossier: DossierJson::of(&grant.dossier),
+            state: grant.state(),
+            has_ended: grant.has_ended(),
+            terms: TermsJson::of(grant.terms()),
+            scheduled_terms: scheduled.map(TermsJson::of),
+            application: grant.terms().application.map(|leaf| leaf.index),
+            history: grant.history.iter().map(EventJson::of).collect(),
+            now_ms: grant.now.0,
+        }
+    }
+}
+
+/// A reply that the bureau owes.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct DutyJson<'a> {
+    #[cfg_attr(test, ts(type = "'application' | 'objection' | 'recall'"))]
+    kind: &'static str,
+    leaf: u64,
+    #[cfg_attr(test, ts(type = "'open' | 'overdue'"))]
+    state: &'static str,
+    /// The bureau that waits for it.
+    bureau: u32,
+    data_sets: &'a [String],
+    /// The purposes, the ground or the reason.
+    text: &'a str,
+    grant: Option<u64>,
+    due_day: Option<String>,
+    /// The exact time, if a recall states one.
+    due_ms: Option<u64>,
+    wanted_by_ms: Option<u64>,
+}
+
+impl<'a> DutyJson<'a> {
+    pub(super) fn of(task: &'a Task, now: UnixMillis) -> Self {
+        Self {
+            kind: task.kind.name(),
+            leaf: task.leaf.0,
+            state: task.state(now),
+            bureau: task.bureau.0,
+            data_sets: &task.topic.data_sets,
+            text: &task.topic.text,
+            grant: task.topic.grant.map(|grant| grant.0),
+            due_day: task.due.as_ref().map(|due| due.day.to_string()),
+            due_ms: task.due.as_ref().and_then(|due| due.time).map(|time| time.0),
+            wanted_by_ms: task.wanted_by.map(|time| time.0),
+        }
+    }
+}
+
+/// What another bureau has done to a grant that this one holds. It needs no reply.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct GrantChangeJson<'a> {
+    grant: u64,
+    data_sets: &'a [String],
+    event: EventJson<'a>,
+}
+
+impl<'a> GrantChangeJson<'a> {
+    pub(super) fn of(change: &'a GrantChange) -> Self {
+        Self { grant: change.grant.0, data_sets: &change.data_sets, event: EventJson::of(&change.event) }
+    }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct LicenceTermJson {
+    r#type: String,
+    period: PeriodJson,
+    consent_required: bool,
+    suspensions: Vec<PeriodJson>,
+    revoked_from_ms: Option<u64>,
+}
+
+impl LicenceTermJson {
+    /// The current term, and then the future ones.
+    pub(super) fn all_of(licence: &Licence) -> Vec<Self> {
+        let terms = licence.terms().map(|term| Self {
+            r#type: term.r#type.clone(),
+            period: PeriodJson::of(stated(&term.valid)),
+            consent_required: term.consent_required,
+            suspensions: licence.suspensions(term).map(stated).map(PeriodJson::of).collect(),
+            revoked_from_ms: term.revoked_from.map(|from| from.0),
+        });
+        terms.collect()
+    }
 }

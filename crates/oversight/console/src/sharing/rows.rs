@@ -2,7 +2,7 @@
 
 use muniment_core::BureauNumber;
 use muniment_sharing::{Shares, Sharing};
-use serde_json::Value;
+use serde::Serialize;
 use serde_json::value::{RawValue, to_raw_value};
 
 /// Rows as text, which takes a fraction of the memory of their values.
@@ -22,10 +22,11 @@ impl<K: Ord> Rows<K> {
         key: K,
         bureau: BureauNumber,
         kind: &'static str,
-        row: &Value,
+        row: &impl Serialize,
     ) -> muniment_sharing::Result<()> {
-        let row =
-            to_raw_value(row).map_err(|error| muniment_sharing::Error::Unreadable(error.to_string()))?;
+        let sorted = serde_json::to_value(row).and_then(|row| to_raw_value(&row));
+        let row = sorted.map_err(|error| muniment_sharing::Error::Unreadable(error.to_string()))?;
+
         if self.shares.admit(bureau, kind, row.get().len()) {
             self.rows.push((key, row));
         }

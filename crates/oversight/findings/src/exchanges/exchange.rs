@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 
 use muniment_core::UnixMillis;
+use serde::Serialize;
 
 use super::report::{FIELDS, Report, SIDES};
 use crate::finding::Finding;
 
 /// How the two sides relate.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS), ts(rename = "ExchangeStatus"))]
+#[serde(rename_all = "snake_case")]
 #[repr(i32)]
 pub enum Status {
     /// Both sides have reported it, and agree.

@@ -10,6 +10,7 @@ use super::exchange::{Exchange, Status};
 use super::report::{Corrected, Report, SIDES};
 use super::totals::name;
 use crate::figures::is_counted;
+use crate::finding::json::FindingJson;
 use crate::finding::{Finding, FindingType, State};
 use crate::view::Voice;
 
@@ -77,12 +78,12 @@ impl<'a> Line<'a> {
         .concat()
     }
 
-    pub(crate) fn json(self) -> impl Serialize + use<'a> {
+    pub(crate) fn json(self) -> ExchangeJson<'a> {
         let (exchange, first) = (self.exchange, self.exchange.first());
         let leaves = |side| exchange.side(side).map(|report| report.leaf).collect();
         let difference =
             |(field, [provider, consumer]): (_, [String; 2])| Difference { field, provider, consumer };
-        let reports = exchange.reports.iter().map(|it| ReportJson {
+        let reports = exchange.reports.iter().map(|it| SideReportJson {
             leaf: it.leaf,
             side: SIDES[it.side()],
             submitter: it.submitter,
@@ -93,14 +94,15 @@ impl<'a> Line<'a> {
             corrections: &it.corrections,
             also_by: &it.also_by,
         });
-        let missing = (exchange.is_single() && !exchange.is_lone_failure()).then(|| Missing {
+        let missing = (exchange.is_single() && !exchange.is_lone_failure()).then(|| MissingHalf {
             side: SIDES[1 - first.side()],
             bureau: exchange.awaited,
             bureau_name: name(exchange.awaited, self.bureaus),
             inferred: self.is_inferred(),
         });
-        Json {
-            status: exchange.status().name(),
+
+        ExchangeJson {
+            status: exchange.status(),
             kind: if first.is_delivery { "delivery" } else { "access" },
             occurred_at: utc(exchange.start()),
             occurred_at_ms: exchange.start().0,
@@ -241,8 +243,9 @@ fn quoted(text: &str) -> String {
 }
 
 #[derive(Serialize)]
-struct Json<'a, F> {
-    status: &'static str,
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct ExchangeJson<'a> {
+    status: Status,
     kind: &'static str,
     occurred_at: String,
     occurred_at_ms: u64,
@@ -256,12 +259,13 @@ struct Json<'a, F> {
     id_reused: bool,
     other_id: bool,
     differences: Vec<Difference>,
-    reports: Vec<ReportJson<'a>>,
-    missing: Option<Missing>,
-    findings: Vec<F>,
+    reports: Vec<SideReportJson<'a>>,
+    missing: Option<MissingHalf>,
+    findings: Vec<FindingJson<'a>>,
 }
 
 #[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 struct Difference {
     field: &'static str,
     provider: String,
@@ -269,8 +273,10 @@ struct Difference {
 }
 
 #[derive(Serialize)]
-struct ReportJson<'a> {
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct SideReportJson<'a> {
     leaf: u64,
+    #[cfg_attr(feature = "typescript", ts(type = "'provider' | 'consumer'"))]
     side: &'static str,
     submitter: u32,
     submitter_name: String,
@@ -282,7 +288,8 @@ struct ReportJson<'a> {
 }
 
 #[derive(Serialize)]
-struct Missing {
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct MissingHalf {
     side: &'static str,
     bureau: Option<u32>,
     bureau_name: String,

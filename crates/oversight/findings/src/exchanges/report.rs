@@ -53,6 +53,7 @@ pub(super) enum StatedOutcome {
 }
 
 #[derive(Clone, PartialEq, prost::Message, serde::Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS), ts(rename = "ReportCorrection"))]
 pub(crate) struct Corrected {
     #[prost(uint64, tag = "1")]
     pub(crate) leaf: u64,

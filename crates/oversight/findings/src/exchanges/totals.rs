@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, Flag, UnixMillis, Verdict};
 use muniment_reader::Bureaus;
-use serde_json::{Map, Value, json};
+use serde::Serialize;
 
 use super::exchange::{Exchange, Status};
 use super::report::{Report, StatedOutcome};
 use super::traffic::Traffic;
-use crate::figures::Figures;
+use crate::figures::{Figures, PilotJson};
 use crate::local_days::{ByQuarter, by_local_day, quarter_of};
 use crate::summed;
 
@@ -87,9 +87,20 @@ impl Total {
         first.into_iter().chain(self.statuses).chain(last)
     }
 
-    fn to_json(&self, mut names: Value) -> Value {
-        COUNTS.into_iter().zip(self.counts()).for_each(|(name, count)| names[name] = count.into());
-        names
+    pub(crate) fn by_status(&self) -> BTreeMap<Status, usize> {
+        Status::ALL.into_iter().zip(self.statuses).collect()
+    }
+
+    fn json(&self) -> TotalJson {
+        TotalJson {
+            exchanges: self.exchanges(),
+            records: self.records,
+            missing: self.missing,
+            late: self.late,
+            flagged_exchanges: self.flagged_exchanges,
+            flagged_records: self.flagged_records,
+            by_status: self.by_status(),
+        }
     }
 }
 
@@ -221,26 +232,24 @@ impl Totals {
         named.iter().map(|(name, total)| (name.clone(), total)).collect()
     }
 
-    pub(crate) fn to_json(&self, bureaus: &Bureaus) -> Value {
-        let named = |totals| -> Value {
-            most_missing_first::<String>(totals).map(|(name, it)| it.to_json(json!({"name": name}))).collect()
-        };
-        json!({"bureaus": bureaus_to_json(&self.bureaus, bureaus), "data_sets": named(&self.data_sets), "consumers": named(&self.consumers)})
+    pub(crate) fn json(&self, bureaus: &Bureaus) -> TotalsJson<'_> {
+        TotalsJson {
+            bureaus: bureaus_json(&self.bureaus, bureaus),
+            data_sets: named_json(&self.data_sets),
+            consumers: named_json(&self.consumers),
+        }
     }
 
-    pub(crate) fn days_to_json(&self, figures: &Figures, bureaus: &Bureaus) -> Value {
+    pub(crate) fn days_json(&self, figures: &Figures, bureaus: &Bureaus) -> Vec<DayTotalJson> {
         let pilots = figures.pilot_by_day();
 
-        let days = by_local_day(&self.times).into_iter().map(|(day, totals)| {
-            let by_bureau = bureaus_to_json(&totals.bureaus, bureaus);
-            let pilot = pilots.get(&day).copied().unwrap_or_default().to_json();
-            totals.all.to_json(json!({"day": day.to_string(), "bureaus": by_bureau, "pilot": pilot}))
+        let days = by_local_day(&self.times).into_iter().map(|(day, totals)| DayTotalJson {
+            day: day.to_string(),
+            bureaus: bureaus_json(&totals.bureaus, bureaus),
+            pilot: pilots.get(&day).copied().unwrap_or_default().json(),
+            total: totals.all.json(),
         });
         days.collect()
-    }
-
-    pub(crate) fn counts_to_json(&self) -> Map<String, Value> {
-        Status::ALL.iter().map(|status| (status.name().to_owned(), self.all.of(*status).into())).collect()
     }
 }
 
@@ -255,8 +264,60 @@ fn most_missing_first<K>(totals: &BTreeMap<K, Total>) -> impl Iterator<Item = (&
     all.into_iter()
 }
 
-fn bureaus_to_json(totals: &ByBureau, bureaus: &Bureaus) -> Value {
+fn bureaus_json(totals: &ByBureau, bureaus: &Bureaus) -> Vec<BureauTotalJson> {
     most_missing_first(totals)
-        .map(|(it, total)| total.to_json(json!({"bureau": it, "name": name(*it, bureaus)})))
+        .map(|(&bureau, total)| BureauTotalJson { bureau, name: name(bureau, bureaus), total: total.json() })
         .collect()
+}
+
+fn named_json(totals: &BTreeMap<String, Total>) -> Vec<NamedTotalJson<'_>> {
+    most_missing_first(totals).map(|(name, total)| NamedTotalJson { name, total: total.json() }).collect()
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct TotalJson {
+    exchanges: usize,
+    records: usize,
+    missing: usize,
+    late: usize,
+    flagged_exchanges: usize,
+    flagged_records: usize,
+    #[serde(flatten)]
+    by_status: BTreeMap<Status, usize>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct NamedTotalJson<'a> {
+    name: &'a str,
+    #[serde(flatten)]
+    total: TotalJson,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct BureauTotalJson {
+    bureau: Option<u32>,
+    name: String,
+    #[serde(flatten)]
+    total: TotalJson,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct DayTotalJson {
+    day: String,
+    bureaus: Vec<BureauTotalJson>,
+    pilot: PilotJson,
+    #[serde(flatten)]
+    total: TotalJson,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct TotalsJson<'a> {
+    bureaus: Vec<BureauTotalJson>,
+    data_sets: Vec<NamedTotalJson<'a>>,
+    consumers: Vec<NamedTotalJson<'a>>,
 }

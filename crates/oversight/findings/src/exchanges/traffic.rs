@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_reader::Bureaus;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::exchange::{Exchange, Status};
 use crate::figures::Table;
@@ -14,7 +14,8 @@ use crate::summed;
 /// The bureaus that answer for the provider and for the consumer. `None` stands for a name without an owner.
 type Pair = [Option<u32>; 2];
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub(crate) struct Counts {
     exchanges: usize,
     /// Those that a report does not call refused or failed.
@@ -69,28 +70,58 @@ impl Traffic {
         Table { columns: vec!["provider", "consumer", "data_set", "exchanges", "served"], rows }
     }
 
-    pub(crate) fn to_json(&self, bureaus: &Bureaus) -> Value {
+    pub(crate) fn json(&self, bureaus: &Bureaus) -> TrafficJson<'_> {
         let name = |bureau: Option<u32>| bureau.map(|number| bureaus.name(BureauNumber(number)));
 
-        let days = by_local_day(&self.times).into_iter().map(|(day, Counts { exchanges, served })| {
-            json!({"day": day.to_string(), "exchanges": exchanges, "served": served})
+        let days = by_local_day(&self.times).into_iter();
+        let days = days.map(|(day, counts)| DayVolumeJson { day: day.to_string(), counts });
+
+        let pairs = self.pairs.iter().map(|(&[provider, consumer], data_sets)| PairVolumeJson {
+            provider,
+            provider_name: name(provider),
+            consumer,
+            consumer_name: name(consumer),
+            exchanges: data_sets.values().map(|counts| counts.exchanges).sum(),
+            served: data_sets.values().map(|counts| counts.served).sum(),
+            data_sets: data_sets.iter().map(|(name, &counts)| DataSetVolumeJson { name, counts }).collect(),
         });
 
-        let pairs = self.pairs.iter().map(|([provider, consumer], data_sets)| {
-            let rows = data_sets.iter().map(|(data_set, Counts { exchanges, served })| {
-                json!({"name": data_set, "exchanges": exchanges, "served": served})
-            });
-            json!({
-                "provider": provider,
-                "provider_name": name(*provider),
-                "consumer": consumer,
-                "consumer_name": name(*consumer),
-                "exchanges": data_sets.values().map(|counts| counts.exchanges).sum::<usize>(),
-                "served": data_sets.values().map(|counts| counts.served).sum::<usize>(),
-                "data_sets": rows.collect::<Value>(),
-            })
-        });
-
-        json!({"days": days.collect::<Value>(), "pairs": pairs.collect::<Value>()})
+        TrafficJson { days: days.collect(), pairs: pairs.collect() }
     }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct TrafficJson<'a> {
+    /// In the program's time zone. Days without exchanges are left out.
+    days: Vec<DayVolumeJson>,
+    pairs: Vec<PairVolumeJson<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct DayVolumeJson {
+    day: String,
+    #[serde(flatten)]
+    counts: Counts,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct PairVolumeJson<'a> {
+    provider: Option<u32>,
+    provider_name: Option<String>,
+    consumer: Option<u32>,
+    consumer_name: Option<String>,
+    exchanges: usize,
+    served: usize,
+    data_sets: Vec<DataSetVolumeJson<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct DataSetVolumeJson<'a> {
+    name: &'a str,
+    #[serde(flatten)]
+    counts: Counts,
 }

@@ -10,6 +10,7 @@ use crate::read::Evaluator;
 
 /// The bureau that reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct Audience {
     /// Its number.
     pub bureau: Option<u32>,

@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use muniment_core::BureauNumber;
 use muniment_reader::Bureaus;
 use muniment_reader::words::delay;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::{Section, Table, is_counted};
 use crate::finding::Finding;
 use crate::sum::{Sign, Sum};
 use crate::{packed, summed};
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub(super) struct Late {
     pub(super) findings: usize,
     pub(super) delay_max_ms: u64,
@@ -49,14 +50,11 @@ impl Paperwork {
         bureau.and_then(|bureau| self.0.get(&bureau)).copied().unwrap_or_default()
     }
 
-    pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
-        let rows = self.0.iter().map(|(bureau, late)| {
-            json!({
-                "bureau": bureau,
-                "bureau_name": bureaus.name(BureauNumber(*bureau)),
-                "findings": late.findings,
-                "delay_max_ms": late.delay_max_ms,
-            })
+    pub(super) fn json(&self, bureaus: &Bureaus) -> Vec<LateBureauJson> {
+        let rows = self.0.iter().map(|(&bureau, &late)| LateBureauJson {
+            bureau,
+            bureau_name: bureaus.name(BureauNumber(bureau)),
+            late,
         });
         rows.collect()
     }
@@ -80,4 +78,13 @@ impl Paperwork {
             format!("late paperwork by {name}: {} covered afterwards; longest delay {longest}", late.findings)
         })
     }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(super) struct LateBureauJson {
+    bureau: u32,
+    bureau_name: String,
+    #[serde(flatten)]
+    late: Late,
 }

@@ -1,7 +1,7 @@
 //! The counts of the pilot as a whole. They are complete only for a bureau that reads all records.
 
 use muniment_core::UnixMillis;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::exchanges::{Exchange, Status, is_due};
 use crate::finding::{Finding, FindingType, State};
@@ -105,7 +105,33 @@ impl Pilot {
         FIGURES.into_iter().zip(self.counts).map(|((name, meaning), count)| (name, count, meaning))
     }
 
-    pub(crate) fn to_json(self) -> Value {
-        self.figures().map(|(name, count, _)| (name.to_owned(), json!(count))).collect()
+    pub(crate) fn json(self) -> PilotJson {
+        let count = |figure: Figure| self.counts[figure as usize];
+        PilotJson {
+            exchanges: count(Figure::Exchanges),
+            both_reported: count(Figure::BothReported),
+            served_established: count(Figure::ServedEstablished),
+            served_claimed: count(Figure::ServedUndecided),
+            refused_established: count(Figure::RefusedEstablished),
+            refused_claimed: count(Figure::RefusedUndecided),
+            not_due: count(Figure::NotDue),
+            findings: count(Figure::Findings),
+            findings_answered: count(Figure::Answered),
+        }
     }
+}
+
+/// The figures of all bureaus together.
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct PilotJson {
+    exchanges: usize,
+    both_reported: usize,
+    served_established: usize,
+    served_claimed: usize,
+    refused_established: usize,
+    refused_claimed: usize,
+    not_due: usize,
+    findings: usize,
+    findings_answered: usize,
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_reader::{Bureaus, DAY_MS};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::{Section, Table};
 use crate::exchanges::{Exchange, Report};
@@ -12,7 +12,8 @@ use crate::finding::{Finding, FindingType};
 use crate::summed;
 use crate::view::{Remark, View, Voice};
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 struct Counts {
     not_rechecked: usize,
     reports: usize,
@@ -67,10 +68,6 @@ impl Reporting {
         }
     }
 
-    fn bureaus(&self) -> impl Iterator<Item = u32> {
-        self.0.keys().copied()
-    }
-
     /// A bureau's counts, with their names.
     pub(super) fn of(&self, bureau: Option<u32>) -> [(&'static str, usize); 7] {
         let counts = bureau.and_then(|bureau| self.0.get(&bureau)).copied().unwrap_or_default();
@@ -85,13 +82,11 @@ impl Reporting {
         ]
     }
 
-    pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
-        let rows = self.bureaus().map(|bureau| {
-            let mut row = json!({"bureau": bureau, "name": bureaus.name(BureauNumber(bureau))});
-            for (column, count) in self.of(Some(bureau)) {
-                row[column] = json!(count);
-            }
-            row
+    pub(super) fn json(&self, bureaus: &Bureaus) -> Vec<BureauReportingJson> {
+        let rows = self.0.iter().map(|(&bureau, &counts)| BureauReportingJson {
+            bureau,
+            name: bureaus.name(BureauNumber(bureau)),
+            counts,
         });
         rows.collect()
     }
@@ -100,7 +95,7 @@ impl Reporting {
         let mut columns = vec!["bureau"];
         columns.extend(self.of(None).map(|(column, _)| column));
 
-        let rows = self.bureaus().map(|bureau| {
+        let rows = self.0.keys().map(|&bureau| {
             let mut cells = vec![bureaus.name(BureauNumber(bureau))];
             cells.extend(self.of(Some(bureau)).map(|(_, count)| count.to_string()));
             cells
@@ -109,4 +104,13 @@ impl Reporting {
         let title = "Each bureau's own reports, as far as we may read them.";
         Section { title, table: Table { columns, rows: rows.collect() }, keys: 1 }
     }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(super) struct BureauReportingJson {
+    bureau: u32,
+    name: String,
+    #[serde(flatten)]
+    counts: Counts,
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_reader::Bureaus;
 use muniment_reader::words::{MAY_BE_DECIDED, time};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::{Audience, Table, Whose};
 use crate::finding::{Finding, FindingType, Reason, State};
@@ -21,7 +21,7 @@ pub fn is_counted(finding: &Finding) -> bool {
 
 /// What the findings of one row have in common.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Subject {
+pub struct Subject {
     /// The bureau concerned.
     pub(crate) bureau: Option<u32>,
     /// The bureau whose data was used, or else the one whose report lacks a matching half.
@@ -99,7 +99,11 @@ impl Row {
     }
 
     fn cleared(&self) -> [(&'static str, usize); 3] {
-        CLEARING.map(|reason| (reason.name(), self.by_reason.get(&reason).copied().unwrap_or(0)))
+        CLEARING.map(|reason| (reason.name(), self.because(reason)))
+    }
+
+    fn because(&self, reason: Reason) -> usize {
+        self.by_reason.get(&reason).copied().unwrap_or(0)
     }
 
     fn counts(&self) -> impl Iterator<Item = (&'static str, usize)> {
@@ -178,22 +182,24 @@ impl States {
         (self.uncertain(|_| true) > 0).then(|| format!("some states are uncertain: {MAY_BE_DECIDED}"))
     }
 
-    pub(super) fn to_json(&self, bureaus: &Bureaus) -> Value {
+    pub(super) fn json(&self, bureaus: &Bureaus) -> Vec<PairStatesJson> {
         let name = |bureau: Option<u32>| bureau.map(|number| bureaus.name(BureauNumber(number)));
 
-        let rows = self.0.iter().map(|(subject, row)| {
-            let mut json = json!({
-                "bureau": subject.bureau,
-                "bureau_name": name(subject.bureau),
-                "other": subject.other,
-                "other_name": name(subject.other),
-                "type": subject.kind.name(),
-                "first_ms": row.span.first_ms,
-                "last_ms": row.span.last_ms,
-                "state_uncertain": row.uncertain > 0,
-            });
-            row.counts().for_each(|(column, count)| json[column] = json!(count));
-            json
+        let rows = self.0.iter().map(|(subject, row)| PairStatesJson {
+            bureau: subject.bureau,
+            bureau_name: name(subject.bureau),
+            other: subject.other,
+            other_name: name(subject.other),
+            r#type: subject.kind.name(),
+            first_ms: row.span.first_ms,
+            last_ms: row.span.last_ms,
+            corrected: row.because(Reason::Corrected),
+            covered_afterwards: row.because(Reason::CoveredAfterwards),
+            dismissed: row.because(Reason::Dismissed),
+            changed: row.changed,
+            uncertain: row.uncertain,
+            state_uncertain: row.uncertain > 0,
+            by_state: State::ALL.into_iter().zip(row.by_state).collect(),
         });
         rows.collect()
     }
@@ -235,4 +241,27 @@ impl States {
         lines.extend(self.caveat());
         lines
     }
+}
+
+/// The findings of one type between two bureaus.
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(super) struct PairStatesJson {
+    bureau: Option<u32>,
+    bureau_name: Option<String>,
+    /// Whose data was used, or whose report lacks a matching one.
+    other: Option<u32>,
+    other_name: Option<String>,
+    #[cfg_attr(feature = "typescript", ts(type = "FindingType"))]
+    r#type: &'static str,
+    first_ms: u64,
+    last_ms: u64,
+    corrected: usize,
+    covered_afterwards: usize,
+    dismissed: usize,
+    changed: usize,
+    uncertain: usize,
+    state_uncertain: bool,
+    #[serde(flatten)]
+    by_state: BTreeMap<State, usize>,
 }

@@ -4,18 +4,20 @@ use muniment_core::{BureauNumber, Verdict};
 use muniment_reader::Bureaus;
 use muniment_reader::words::flags;
 use serde::Serialize;
-use serde_json::{Value, json};
 
-use super::{Finding, LatePaperwork, Reason, ShownBy};
+use super::{Finding, LatePaperwork, Reason, ShownBy, State};
 use crate::follow_up::CaseMark;
+use crate::follow_up::case::CaseMarkJson;
 
 #[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[expect(clippy::struct_excessive_bools, reason = "the fields of a JSON object")]
-struct Json<'a> {
+pub(crate) struct FindingJson<'a> {
     leaf: u64,
+    #[cfg_attr(feature = "typescript", ts(type = "FindingType"))]
     r#type: &'static str,
-    state: &'static str,
-    reason: Option<&'static str>,
+    state: State,
+    reason: Option<Reason>,
     source: ShownBy,
     name: &'a str,
     bureau: Option<u32>,
@@ -25,12 +27,13 @@ struct Json<'a> {
     claimant: Option<u32>,
     claimant_name: Option<String>,
     claimed_as: Option<&'a str>,
-    late_paperwork: Option<Value>,
+    late_paperwork: Option<LatePaperworkJson>,
     awaits_reply: bool,
+    #[cfg_attr(feature = "typescript", ts(type = "Answer | null"))]
     answer: Option<&'static str>,
-    reply: Option<Value>,
+    reply: Option<RepliedJson>,
     reply_withheld: bool,
-    case: Option<Value>,
+    case: Option<CaseMarkJson>,
     changed_by: Option<u64>,
     returns_to: Option<u32>,
     state_uncertain: bool,
@@ -44,19 +47,35 @@ struct Json<'a> {
     accepted_at_ms: u64,
 }
 
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct LatePaperworkJson {
+    bureau: u32,
+    bureau_name: String,
+    delay_ms: u64,
+    leaf: u64,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct RepliedJson {
+    leaf: u64,
+    text: String,
+}
+
 impl Finding {
-    pub(crate) fn json<'a>(&'a self, bureaus: &Bureaus) -> impl Serialize + use<'a> {
+    pub(crate) fn json(&self, bureaus: &Bureaus) -> FindingJson<'_> {
         let name = |bureau: u32| bureaus.name(BureauNumber(bureau));
         let late_paperwork = self.late_paperwork.map(|LatePaperwork { leaf, bureau, delay_ms }| {
-            json!({"leaf": leaf, "bureau": bureau, "bureau_name": name(bureau), "delay_ms": delay_ms})
+            LatePaperworkJson { bureau, bureau_name: name(bureau), delay_ms, leaf }
         });
         let reply = self.last_reply();
 
-        Json {
+        FindingJson {
             leaf: self.leaf,
             r#type: self.kind().name(),
-            state: self.state().name(),
-            reason: self.reason().map(Reason::name),
+            state: self.state(),
+            reason: self.reason(),
             source: self.shown_by(),
             name: &self.name,
             bureau: self.bureau,
@@ -69,9 +88,9 @@ impl Finding {
             late_paperwork,
             awaits_reply: self.awaits_reply(),
             answer: reply.as_ref().map(|reply| reply.answer().name()),
-            reply: reply.map(|reply| json!({"leaf": reply.leaf, "text": reply.text})),
+            reply: reply.map(|reply| RepliedJson { leaf: reply.leaf, text: reply.text }),
             reply_withheld: self.is_reply_withheld,
-            case: self.case.map(CaseMark::to_json),
+            case: self.case.map(CaseMark::json),
             changed_by: self.changed_by(),
             returns_to: self.returns_to(),
             state_uncertain: self.is_state_uncertain,

@@ -1,12 +1,15 @@
 //! The state of a finding. The software notices; only a person's recorded decision establishes a misuse.
 
 use muniment_core::follow_up::{Answer, FindingType};
+use serde::Serialize;
 
 use super::{Decided, Finding, LatePaperwork, Ruling};
 use crate::follow_up::Replied;
 
 /// How far a finding has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
 pub enum State {
     /// The software has noticed it, and nobody has answered.
     Open,
@@ -35,7 +38,9 @@ impl State {
 }
 
 /// Why a finding is not open.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
 #[repr(i32)]
 pub enum Reason {
     /// A supervisor upheld a case about it.

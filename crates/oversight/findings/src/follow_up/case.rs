@@ -9,13 +9,16 @@ use muniment_core::v1::{CaseClosed, CaseOpened, Record};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
 use muniment_reader::Bureaus;
 use muniment_reader::words::time;
+use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::reply::{Reply, quoted};
+use super::reply::{Reply, ReplyJson, quoted};
 use crate::packed;
 
 /// How far a case has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
 #[repr(i32)]
 pub enum CaseState {
     /// The accused may still reply in time.
@@ -40,7 +43,9 @@ impl CaseState {
 }
 
 /// Why a closing decides nothing, and is only the supervisor's claim.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
 #[repr(i32)]
 pub enum Doubt {
     /// The supervisor is a party to the record.
@@ -52,14 +57,19 @@ pub enum Doubt {
 }
 
 impl Doubt {
-    const fn name(self) -> &'static str {
-        ["party", "lost_role", "confidential"][self as usize]
-    }
-
     const fn in_words(self) -> &'static str {
         ["the supervisor is a party", "the supervisor had lost its role", "the accused cannot read it"]
             [self as usize]
     }
+}
+
+#[derive(Clone, Copy, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+enum CaseOutcome {
+    Upheld,
+    PartlyUpheld,
+    Dismissed,
 }
 
 /// A case.
@@ -141,21 +151,27 @@ pub struct CaseMark {
 }
 
 impl CaseMark {
-    fn outcome_name(self) -> Option<&'static str> {
+    fn stated_outcome(self) -> Option<CaseOutcome> {
         match self.outcome() {
-            v1::Result::Upheld => Some("upheld"),
-            v1::Result::PartlyUpheld => Some("partly_upheld"),
-            v1::Result::Dismissed => Some("dismissed"),
+            v1::Result::Upheld => Some(CaseOutcome::Upheld),
+            v1::Result::PartlyUpheld => Some(CaseOutcome::PartlyUpheld),
+            v1::Result::Dismissed => Some(CaseOutcome::Dismissed),
             v1::Result::Unspecified => None,
         }
     }
 
     /// Its state, or its outcome if it has one.
     fn result(self) -> String {
-        let result = self.outcome_name().unwrap_or_else(|| self.state().name()).replace('_', " ");
+        let result = match self.stated_outcome() {
+            Some(CaseOutcome::Upheld) => "upheld",
+            Some(CaseOutcome::PartlyUpheld) => "partly upheld",
+            Some(CaseOutcome::Dismissed) => "dismissed",
+            None => self.state().name(),
+        };
+
         match self.doubt.map(|_| self.doubt()) {
             Some(doubt) => format!("{result} (decides nothing: {})", doubt.in_words()),
-            None => result,
+            None => result.to_owned(),
         }
     }
 
@@ -163,9 +179,9 @@ impl CaseMark {
         format!("case {} {}", self.leaf, self.result())
     }
 
-    pub(crate) fn to_json(self) -> Value {
-        let doubt = self.doubt.map(|_| self.doubt().name());
-        json!({"leaf": self.leaf, "state": self.state().name(), "outcome": self.outcome_name(), "only_a_claim": doubt})
+    pub(crate) fn json(self) -> CaseMarkJson {
+        let only_a_claim = self.doubt.map(|_| self.doubt());
+        CaseMarkJson { leaf: self.leaf, only_a_claim, outcome: self.stated_outcome(), state: self.state() }
     }
 }
 
@@ -329,22 +345,82 @@ impl Case {
     /// The case as JSON.
     #[must_use]
     pub fn to_json(&self, bureaus: &Bureaus) -> Value {
-        let closing = self.closing.as_ref().map(|it| {
-            json!({
-                "leaf": it.leaf.0, "outcome": self.mark().outcome_name(), "text": it.text,
-                "accepted_at_ms": it.accepted_at.0, "only_a_claim": it.doubt.map(Doubt::name),
-            })
-        });
-        let (ground, accused) = (self.ground.as_ref(), self.accused());
-        json!({
-            "leaf": self.leaf.0, "supervisor": self.supervisor,
-            "supervisor_name": bureaus.name(BureauNumber(self.supervisor)),
-            "bureau": accused.map(|it| it.0), "bureau_name": accused.map(|it| bureaus.name(it)),
-            "type": ground.map(|it| it.kind.name()), "leaves": self.leaves.iter().map(|it| it.0).collect::<Value>(),
-            "ground": self.text, "opened_at_ms": self.opened_at.0, "answer_by_ms": ground.map(|it| it.answer_by.0),
-            "due_ms": Some(self.due_ms).filter(|it| *it > 0), "confidential": self.is_confidential,
-            "state": self.state.name(), "replies": self.replies.iter().map(|it| it.to_json(bureaus)).collect::<Value>(),
-            "closing": closing,
-        })
+        json!(self.json(bureaus))
     }
+
+    /// The fields of its JSON.
+    #[must_use]
+    pub fn json(&self, bureaus: &Bureaus) -> CaseJson<'_> {
+        let closing = self.closing.as_ref().map(|closing| ClosingJson {
+            leaf: closing.leaf.0,
+            outcome: self.mark().stated_outcome(),
+            text: &closing.text,
+            accepted_at_ms: closing.accepted_at.0,
+            only_a_claim: closing.doubt,
+        });
+
+        CaseJson {
+            leaf: self.leaf.0,
+            supervisor: self.supervisor,
+            supervisor_name: bureaus.name(BureauNumber(self.supervisor)),
+            bureau: self.accused().map(|accused| accused.0),
+            bureau_name: self.accused().map(|accused| bureaus.name(accused)),
+            r#type: self.ground.as_ref().map(|ground| ground.kind.name()),
+            leaves: self.leaves.iter().map(|leaf| leaf.0).collect(),
+            ground: &self.text,
+            opened_at_ms: self.opened_at.0,
+            answer_by_ms: self.ground.as_ref().map(|ground| ground.answer_by.0),
+            due_ms: Some(self.due_ms).filter(|due_ms| *due_ms > 0),
+            confidential: self.is_confidential,
+            state: self.state,
+            replies: self.replies.iter().map(|reply| reply.json(bureaus)).collect(),
+            closing,
+        }
+    }
+}
+
+/// The JSON of a [`Case`].
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct CaseJson<'a> {
+    leaf: u64,
+    supervisor: u32,
+    supervisor_name: String,
+    /// The accused. A private case has none.
+    bureau: Option<u32>,
+    bureau_name: Option<String>,
+    #[cfg_attr(feature = "typescript", ts(type = "FindingType | null"))]
+    r#type: Option<&'static str>,
+    leaves: Vec<u64>,
+    ground: &'a str,
+    opened_at_ms: u64,
+    /// The deadline of the accused.
+    answer_by_ms: Option<u64>,
+    /// The supervisor's own deadline.
+    due_ms: Option<u64>,
+    confidential: bool,
+    state: CaseState,
+    replies: Vec<ReplyJson<'a>>,
+    closing: Option<ClosingJson<'a>>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct ClosingJson<'a> {
+    leaf: u64,
+    /// The ledger refuses a closing without one.
+    #[cfg_attr(feature = "typescript", ts(as = "CaseOutcome"))]
+    outcome: Option<CaseOutcome>,
+    text: &'a str,
+    accepted_at_ms: u64,
+    only_a_claim: Option<Doubt>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct CaseMarkJson {
+    leaf: u64,
+    only_a_claim: Option<Doubt>,
+    outcome: Option<CaseOutcome>,
+    state: CaseState,
 }

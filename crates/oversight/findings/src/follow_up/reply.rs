@@ -4,7 +4,8 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_reader::Bureaus;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::packed;
 
@@ -93,16 +94,37 @@ impl Reply {
         format!("{who} {} {any}{} in leaf {}{}", answer.name(), kind.label(), self.leaf, quoted(text))
     }
 
-    pub(crate) fn to_json(&self, bureaus: &Bureaus) -> Value {
-        json!({
-            "leaf": self.leaf.0, "bureau": self.bureau, "bureau_name": bureaus.name(BureauNumber(self.bureau)),
-            "answer": self.note.answer.name(), "type": self.note.kind.name(), "text": self.note.text,
-            "for_all": self.note.is_for_all, "accepted_at_ms": self.accepted_at.0,
-        })
+    pub(crate) fn json(&self, bureaus: &Bureaus) -> ReplyJson<'_> {
+        ReplyJson {
+            leaf: self.leaf.0,
+            bureau: self.bureau,
+            bureau_name: bureaus.name(BureauNumber(self.bureau)),
+            answer: self.note.answer.name(),
+            r#type: self.note.kind.name(),
+            text: &self.note.text,
+            for_all: self.note.is_for_all,
+            accepted_at_ms: self.accepted_at.0,
+        }
     }
 }
 
 /// A bureau's words after a sentence, in quotes which they cannot close.
 pub(super) fn quoted(text: &str) -> String {
-    if text.is_empty() { String::new() } else { format!(": {}", json!(text)) }
+    if text.is_empty() { String::new() } else { format!(": {}", Value::from(text)) }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(crate) struct ReplyJson<'a> {
+    leaf: u64,
+    bureau: u32,
+    bureau_name: String,
+    #[cfg_attr(feature = "typescript", ts(type = "Answer"))]
+    answer: &'static str,
+    #[cfg_attr(feature = "typescript", ts(type = "FindingType"))]
+    r#type: &'static str,
+    text: &'a str,
+    /// Whether it answers any claim of its type in a submitter's records. A given record need not have one.
+    for_all: bool,
+    accepted_at_ms: u64,
 }

@@ -9,12 +9,13 @@ use muniment_core::{Flag, Judged, Kind, LeafIndex, Nature, UnixMillis, v1};
 use muniment_io::utc;
 use muniment_reader::words::meaning;
 use muniment_reader::{Basis, Bureaus, Result, Source};
-use serde_json::{Map, Value, json};
+use serde::Serialize;
+use serde_json::{Number, Value, json};
 
 use super::cannot_tell;
 use super::delays::Delays;
-use crate::exchanges::{By, Status, Totals, hex};
-use crate::figures::{Audience, Figures, Section, States, Subject, Table, Whose};
+use crate::exchanges::{By, DayTotalJson, Status, Totals, TotalsJson, hex};
+use crate::figures::{Audience, Figures, FindingTotalsJson, Section, States, Subject, Table, Whose};
 use crate::finding::State;
 use crate::read::{Evaluator, Sink};
 use crate::summed;
@@ -89,70 +90,97 @@ impl Tally {
         self.terminals.iter().filter(move |(_, terminals)| terminals.len() >= min_terminals.into())
     }
 
-    /// Each figure's name, value and meaning.
-    fn figures(&self, flags: &BTreeSet<Flag>, min_terminals: u16) -> Vec<(String, Value, String)> {
+    fn figures(&self, flags: &BTreeSet<Flag>, min_terminals: u16) -> Vec<Figure> {
         let all = &self.totals.all;
         let two_sided = self.totals.independent + self.totals.dependent;
         let decided = all.exchanges() - all.of(Status::Pending) - all.of(Status::CannotTell);
-        let delay = |percent| json!(self.delays.percentile(percent));
-        let cases = |result| json!(self.cases.get(&result).unwrap_or(&0));
-        let status = |status: Status, meaning| (status.name(), json!(all.of(status)), meaning);
+        let stream_gaps = self.flags.get(&Flag::S01).map_or(0, |[raised, _]| *raised);
+        let shared_certificates = self.shared(min_terminals).count();
+
+        let delay = |percent| self.delays.percentile(percent).map(Number::from);
+        let cases = |result| count(self.cases.get(&result).copied().unwrap_or(0));
+        let status = |status: Status, meaning| (status.name(), count(all.of(status)), meaning);
         let fixed = [
-            ("records", json!(self.records), "records of all kinds"),
-            ("withheld", json!(self.withheld), "records that you may not read"),
-            ("exchanges", json!(all.exchanges()), "accesses and deliveries"),
+            ("records", count(self.records), "records of all kinds"),
+            ("withheld", count(self.withheld), "records that you may not read"),
+            ("exchanges", count(all.exchanges()), "accesses and deliveries"),
             ("two_sided_percent", percent(two_sided, decided), "exchanges that both sides reported"),
-            ("independent_pairs", json!(self.totals.independent), "exchanges reported by two bureaus"),
+            ("independent_pairs", count(self.totals.independent), "exchanges reported by two bureaus"),
             status(Status::Mismatched, "exchanges whose sides differ"),
             status(Status::OneSided, "exchanges that lack a report"),
             status(Status::Pending, "exchanges whose other report is not due yet"),
             status(Status::Ambiguous, "exchanges whose ID was used more than once"),
             status(Status::CannotTell, "exchanges whose other report may be withheld"),
             status(Status::ThirdParty, "reports in a name that another bureau owns"),
-            ("late", json!(all.late), "reports of exchanges that came over 24 hours late"),
-            (
-                "stream_gaps",
-                json!(self.flags.get(&Flag::S01).map_or(0, |[raised, _]| *raised)),
-                "gaps in streams",
-            ),
+            ("late", count(all.late), "reports of exchanges that came over 24 hours late"),
+            ("stream_gaps", count(stream_gaps), "gaps in streams"),
             ("delay_median_ms", delay(50), "half of the facts were recorded within this time"),
             ("delay_p95_ms", delay(95), "95 % of the facts were recorded within this time"),
             ("cases_upheld", cases(v1::Result::Upheld), "closed cases"),
             ("cases_partly_upheld", cases(v1::Result::PartlyUpheld), "closed cases"),
             ("cases_dismissed", cases(v1::Result::Dismissed), "closed cases"),
-            (
-                "shared_certificates",
-                json!(self.shared(min_terminals).count()),
-                "certificates used from many terminals",
-            ),
-            ("flagged", json!(self.flagged), "records with a flag"),
+            ("shared_certificates", count(shared_certificates), "certificates used from many terminals"),
+            ("flagged", count(self.flagged), "records with a flag"),
             ("flagged_percent", percent(self.flagged, self.records), "records with a flag"),
-            ("flagged_exchanges", json!(all.flagged_exchanges), "exchanges with a flag on either side"),
-            ("flagged_refused", json!(self.totals.flagged_refused), "flagged accesses that were refused"),
-            ("flagged_served", json!(self.totals.flagged_served), "flagged accesses that were served"),
+            ("flagged_exchanges", count(all.flagged_exchanges), "exchanges with a flag on either side"),
+            ("flagged_refused", count(self.totals.flagged_refused), "flagged accesses that were refused"),
+            ("flagged_served", count(self.totals.flagged_served), "flagged accesses that were served"),
         ];
-        let of_flag = |flag: &Flag| {
-            let ([raised, judged], code) = (self.flags.get(flag).copied().unwrap_or_default(), flag.code());
-            let (exchanges, meaning) = (self.totals.flags.get(flag).unwrap_or(&0), meaning(*flag));
-            [
-                (code.to_owned(), json!(raised), format!("records: {meaning}")),
-                (format!("{code}_exchanges"), json!(exchanges), "exchanges with that flag".to_owned()),
-                (
-                    format!("{code}_percent_of_judged"),
-                    percent(raised, judged),
-                    "of the records checked for it".to_owned(),
-                ),
-            ]
-        };
-        let fixed = fixed.map(|(name, value, meaning)| (name.to_owned(), value, meaning.to_owned()));
-        fixed.into_iter().chain(flags.iter().flat_map(of_flag)).collect()
+
+        let fixed = fixed.map(|(name, value, meaning)| Figure::new(name, value, meaning));
+        fixed.into_iter().chain(flags.iter().flat_map(|flag| self.figures_of(*flag))).collect()
+    }
+
+    fn figures_of(&self, flag: Flag) -> [Figure; 3] {
+        let code = flag.code();
+        let [raised, judged] = self.flags.get(&flag).copied().unwrap_or_default();
+        let exchanges = self.totals.flags.get(&flag).copied().unwrap_or(0);
+
+        [
+            Figure::new(code, count(raised), format!("records: {}", meaning(flag))),
+            Figure::new(format!("{code}_exchanges"), count(exchanges), "exchanges with that flag"),
+            Figure::new(
+                format!("{code}_percent_of_judged"),
+                percent(raised, judged),
+                "of the records checked for it",
+            ),
+        ]
     }
 }
 
-/// A percentage to two decimals, or null if `whole` is 0.
-fn percent(part: usize, whole: usize) -> Value {
-    let hundredths = (part * 10_000 + whole / 2).checked_div(whole).and_then(|it| u32::try_from(it).ok());
-    json!(hundredths.map(|hundredths| f64::from(hundredths) / 100.0))
+/// One figure of one period.
+struct Figure {
+    name: String,
+    value: Option<Number>,
+    meaning: String,
+}
+
+impl Figure {
+    fn new(name: impl Into<String>, value: Option<Number>, meaning: impl Into<String>) -> Self {
+        Self { name: name.into(), value, meaning: meaning.into() }
+    }
+
+    /// Its row in a table, with the same figure of the later period.
+    fn row(self, after: Self, is_for_programs: bool) -> Vec<String> {
+        let duration = self.name.strip_suffix("_ms").filter(|_| !is_for_programs);
+        let text = |value: Number| match value.as_u64() {
+            Some(ms) if duration.is_some() => duration_in_words(ms),
+            _ => value.to_string(),
+        };
+
+        let [before, after] = [self.value, after.value].map(|value| value.map(text).unwrap_or_default());
+        vec![duration.unwrap_or(&self.name).to_owned(), before, after, self.meaning]
+    }
+}
+
+fn count(count: usize) -> Option<Number> {
+    Some(count.into())
+}
+
+/// A percentage to two decimals. `None` if `whole` is 0.
+fn percent(part: usize, whole: usize) -> Option<Number> {
+    let hundredths = u32::try_from((part * 10_000 + whole / 2).checked_div(whole)?).ok()?;
+    Number::from_f64(f64::from(hundredths) / 100.0)
 }
 
 /// A duration in its two largest units.
@@ -212,7 +240,7 @@ impl Effectiveness {
     }
 
     /// Returns each period's figures. A flag that was raised in either period appears in both.
-    fn figures(&self) -> [Vec<(String, Value, String)>; 2] {
+    fn figures(&self) -> [Vec<Figure>; 2] {
         let raised =
             self.tallies.iter().flat_map(|tally| &tally.flags).filter(|(_, [raised, _])| *raised > 0);
         let flags: BTreeSet<Flag> = raised.map(|(flag, _)| *flag).collect();
@@ -222,55 +250,43 @@ impl Effectiveness {
     /// The comparison as JSON.
     #[must_use]
     pub fn to_json(&self) -> Value {
-        let figures = self.figures();
-        let [before, after] = [0, 1].map(|at| {
-            let (tally, period) = (&self.tallies[at], &self.periods[at]);
-            let shared = tally.shared(self.terminals).map(|(certificate, terminals)| {
-                let leaves: Map<_, _> = terminals.iter().map(|(name, leaf)| (name.clone(), json!(leaf.0))).collect();
-                json!({"certificate": certificate, "first_leaf_by_terminal": leaves})
-            });
-            let figures: Map<_, _> = figures[at].iter().map(|(name, value, _)| (name.clone(), value.clone())).collect();
-            let mut json = json!({
-                "from": utc(period.start), "until": utc(period.end), "figures": figures,
-                "shared_certificates": shared.collect::<Vec<_>>(), "totals": tally.totals.to_json(&self.bureaus),
-                "days": tally.totals.days_to_json(&tally.figures, &self.bureaus),
-            });
-            tally.figures.to_json(self.audience, &self.bureaus).into_iter().for_each(|(key, value)| json[key] = value);
-            json
+        let [before, after] = self.figures();
+        json!(EffectivenessJson {
+            basis: &self.basis,
+            before: self.period_json(0, before),
+            after: self.period_json(1, after)
+        })
+    }
+
+    fn period_json(&self, index: usize, figures: Vec<Figure>) -> PeriodReportJson<'_> {
+        let tally = &self.tallies[index];
+        let shared = tally.shared(self.terminals).map(|(certificate, terminals)| SharedCertificateJson {
+            certificate,
+            first_leaf_by_terminal: terminals.iter().map(|(name, leaf)| (name.as_str(), leaf.0)).collect(),
         });
-        json!({"basis": self.basis, "before": before, "after": after})
+
+        PeriodReportJson {
+            from: utc(self.periods[index].start),
+            until: utc(self.periods[index].end),
+            figures: figures.into_iter().map(|figure| (figure.name, figure.value)).collect(),
+            shared_certificates: shared.collect(),
+            totals: tally.totals.json(&self.bureaus),
+            days: tally.totals.days_json(&tally.figures, &self.bureaus),
+            of_findings: tally.figures.json(self.audience, &self.bureaus),
+        }
     }
 
     /// Each figure in both periods. `is_for_programs` gives the counts of records and exchanges first, with
     /// times in milliseconds.
     #[must_use]
     pub fn table(&self, is_for_programs: bool) -> Table {
-        let row =
-            |((name, one, meaning), (_, other, _)): ((String, Value, String), (String, Value, String))| {
-                let duration = name.strip_suffix("_ms").filter(|_| !is_for_programs);
-                let cell = |value: Value| match value.as_u64() {
-                    Some(ms) if duration.is_some() => duration_in_words(ms),
-                    _ if value.is_null() => String::new(),
-                    _ => value.to_string(),
-                };
-                vec![duration.unwrap_or(&name).to_owned(), cell(one), cell(other), meaning]
-            };
         let [before, after] = self.figures();
-        let shared: BTreeSet<&String> =
-            self.tallies.iter().flat_map(|it| it.shared(self.terminals)).map(|it| it.0).collect();
-        let shared = shared.into_iter().map(|certificate| {
-            let counts = self
-                .tallies
-                .iter()
-                .map(|it| it.terminals.get(certificate).map_or(0, BTreeMap::len).to_string());
-            let name = format!("terminals_of_{certificate}");
-            std::iter::once(name).chain(counts).chain(["terminals of this certificate".to_owned()]).collect()
-        });
-        let counted = before
-            .into_iter()
-            .zip(after)
-            .filter(|((name, ..), _)| is_for_programs || !ONLY_FOR_PROGRAMS.contains(&name.as_str()));
-        let counted: Vec<Vec<String>> = counted.map(row).chain(shared).collect();
+        let is_shown =
+            |figure: &Figure| is_for_programs || !ONLY_FOR_PROGRAMS.contains(&figure.name.as_str());
+        let shown = before.into_iter().zip(after).filter(|(before, _)| is_shown(before));
+
+        let mut counted: Vec<_> = shown.map(|(before, after)| before.row(after, is_for_programs)).collect();
+        counted.extend(self.certificate_rows());
 
         let pilot = self.pilot_rows(is_for_programs);
         let parts = if is_for_programs {
@@ -279,6 +295,24 @@ impl Effectiveness {
             [pilot, self.state_rows(), counted]
         };
         Table { columns: vec!["figure", "before", "after", "meaning"], rows: parts.concat() }
+    }
+
+    /// A row for each certificate that is shared in either period.
+    fn certificate_rows(&self) -> impl Iterator<Item = Vec<String>> {
+        let shared = self.tallies.iter().flat_map(|tally| tally.shared(self.terminals));
+        let certificates: BTreeSet<&String> = shared.map(|(certificate, _)| certificate).collect();
+
+        certificates.into_iter().map(|certificate| {
+            let terminals =
+                |tally: &Tally| tally.terminals.get(certificate).map_or(0, BTreeMap::len).to_string();
+            let [before, after] = self.tallies.each_ref().map(terminals);
+            vec![
+                format!("terminals_of_{certificate}"),
+                before,
+                after,
+                "terminals of this certificate".to_owned(),
+            ]
+        })
     }
 
     /// A person who reads only some records would take their counts for the whole pilot's, and so gets none.
@@ -370,6 +404,36 @@ impl Effectiveness {
         let caveat = self.tallies.iter().find_map(|tally| tally.figures.states.caveat());
         unseen.into_iter().chain(caveat).chain([format!("from {}", self.basis)]).collect()
     }
+}
+
+/// The JSON of an [`Effectiveness`].
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct EffectivenessJson<'a> {
+    basis: &'a Basis,
+    before: PeriodReportJson<'a>,
+    after: PeriodReportJson<'a>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct PeriodReportJson<'a> {
+    from: String,
+    until: String,
+    #[cfg_attr(feature = "typescript", ts(as = "BTreeMap<String, Option<f64>>"))]
+    figures: BTreeMap<String, Option<Number>>,
+    shared_certificates: Vec<SharedCertificateJson<'a>>,
+    totals: TotalsJson<'a>,
+    days: Vec<DayTotalJson>,
+    #[serde(flatten)]
+    of_findings: FindingTotalsJson,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct SharedCertificateJson<'a> {
+    certificate: &'a str,
+    first_leaf_by_terminal: BTreeMap<&'a str, u64>,
 }
 
 #[cfg(test)]

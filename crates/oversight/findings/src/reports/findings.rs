@@ -1,7 +1,7 @@
 //! Lists of findings: by claimed time for an overview, and by acceptance for a bureau's inbox.
 
 mod entry;
-mod inbox;
+pub(crate) mod inbox;
 mod lister;
 mod order;
 mod selection;
@@ -15,7 +15,6 @@ use std::ops::Range;
 use muniment_client::LedgerRecord;
 use muniment_core::UnixMillis;
 use muniment_reader::{Basis, Bureaus, Error, Result, Source, Spool};
-use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 
 pub use self::entry::Entry;
@@ -28,7 +27,8 @@ pub(crate) use self::since::{arose_in, earliest_claimed};
 use self::table::SharedLine;
 pub use self::table::shared_line;
 use super::Array;
-use crate::figures::{Audience, Figures, Span, States};
+use crate::figures::{Audience, Figures, FindingTotalsJson, PilotDayJson, Span, States};
+use crate::json::sorted;
 use crate::read::Evaluator;
 
 /// The numbers by which a list is sorted, the most significant first.
@@ -187,14 +187,26 @@ impl Findings {
 
 impl Serialize for Findings {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(None)?;
-        map.serialize_entry("basis", &self.basis)?;
-        self.figures
-            .to_json(self.audience, &self.bureaus)
-            .iter()
-            .try_for_each(|(key, value)| map.serialize_entry(key, value))?;
-        map.serialize_entry("days", &self.figures.days_to_json())?;
-        map.serialize_entry("findings", &self.list())?;
-        map.end()
+        let report = FindingsReportJson {
+            basis: &self.basis,
+            figures: self.figures.json(self.audience, &self.bureaus),
+            days: self.figures.days_json(),
+            findings: Array(&self.listed, &self.bureaus),
+        };
+        report.serialize(serializer)
     }
+}
+
+/// The JSON of [`Findings`].
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct FindingsReportJson<'a> {
+    basis: &'a Basis,
+    #[serde(flatten, serialize_with = "sorted")]
+    figures: FindingTotalsJson,
+    #[serde(serialize_with = "sorted")]
+    days: Vec<PilotDayJson>,
+    /// The latest of each group, ascending by time.
+    #[cfg_attr(feature = "typescript", ts(as = "Vec<entry::ListedFindingJson<'a>>"))]
+    findings: Array<'a, SortKey, Entry>,
 }

@@ -1,16 +1,17 @@
 //! The exchanges of a period, each with its two halves.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use muniment_core::UnixMillis;
 use muniment_reader::{Basis, Bureaus, Error, Result, Source, Spool};
-use serde::ser::SerializeMap as _;
 use serde::{Serialize, Serializer};
 
 use super::{Array, Element, cannot_tell};
-use crate::exchanges::{By, Exchange, Line, Status, Totals};
-use crate::figures::{Audience, Figures, Section, Table};
+use crate::exchanges::{By, Exchange, Line, Status, Totals, TotalsJson, TrafficJson};
+use crate::figures::{Audience, Figures, FindingTotalsJson, Section, Table};
+use crate::json::sorted;
 use crate::read::{Evaluator, Sink};
 
 /// Which exchanges are listed. The totals cover all.
@@ -140,6 +141,20 @@ impl Reconciliation {
         self.figures.states.table(&self.bureaus, |_| true)
     }
 
+    /// The fields of its JSON.
+    #[must_use]
+    pub fn json(&self) -> ReconciliationJson<'_> {
+        ReconciliationJson {
+            basis: &self.basis,
+            counts: self.totals.all.by_status(),
+            not_independent: self.totals.dependent,
+            figures: self.figures.json(self.audience, &self.bureaus),
+            totals: self.totals.json(&self.bureaus),
+            traffic: self.totals.traffic.json(&self.bureaus),
+            exchanges: Array(&self.listed, &self.bureaus),
+        }
+    }
+
     /// The counts, the states of the findings, and what the report covers.
     #[must_use]
     pub fn summary(&self) -> Vec<String> {
@@ -166,17 +181,25 @@ impl Element for Exchange {
 
 impl Serialize for Reconciliation {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(None)?;
-        map.serialize_entry("basis", &self.basis)?;
-        map.serialize_entry("counts", &self.totals.counts_to_json())?;
-        map.serialize_entry("not_independent", &self.totals.dependent)?;
-        self.figures
-            .to_json(self.audience, &self.bureaus)
-            .iter()
-            .try_for_each(|(key, value)| map.serialize_entry(key, value))?;
-        map.serialize_entry("totals", &self.totals.to_json(&self.bureaus))?;
-        map.serialize_entry("traffic", &self.totals.traffic.to_json(&self.bureaus))?;
-        map.serialize_entry("exchanges", &Array(&self.listed, &self.bureaus))?;
-        map.end()
+        self.json().serialize(serializer)
     }
+}
+
+/// The JSON of a [`Reconciliation`].
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct ReconciliationJson<'a> {
+    basis: &'a Basis,
+    #[serde(serialize_with = "sorted")]
+    counts: BTreeMap<Status, usize>,
+    not_independent: usize,
+    #[serde(flatten, serialize_with = "sorted")]
+    figures: FindingTotalsJson,
+    #[serde(serialize_with = "sorted")]
+    totals: TotalsJson<'a>,
+    #[serde(serialize_with = "sorted")]
+    traffic: TrafficJson<'a>,
+    /// The latest of each status, ascending by time.
+    #[cfg_attr(feature = "typescript", ts(as = "Vec<crate::exchanges::ExchangeJson<'a>>"))]
+    exchanges: Array<'a, (u64, u64), Exchange>,
 }

@@ -23,6 +23,7 @@ use crate::read::Evaluator;
 
 /// An authorisation's terms at some time.
 #[derive(Clone, Debug, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS), ts(rename = "ReviewedTerms"))]
 pub struct Terms {
     /// The grant or the amendment that states them.
     pub leaf: u64,
@@ -64,6 +65,7 @@ impl Terms {
 
 /// What a review looks at.
 #[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct ReviewOptions {
     /// The time of the review.
     pub at_ms: u64,
@@ -82,6 +84,7 @@ impl ReviewOptions {
 
 /// A review of the grants that the caller may read. Its basis counts grants.
 #[derive(Debug, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 pub struct Review {
     /// What it covers.
     pub basis: Basis,
@@ -91,9 +94,11 @@ pub struct Review {
 }
 
 #[derive(Debug, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 struct Reviewed {
     leaf: u64,
     submitter: u32,
+    #[cfg_attr(feature = "typescript", ts(type = "GrantState"))]
     state: GrantState,
     grantor: String,
     grantee: String,
@@ -101,11 +106,12 @@ struct Reviewed {
     ends_at_ms: Option<u64>,
     provider: Usage,
     consumer: Usage,
-    marks: Vec<&'static str>,
+    marks: Vec<Mark>,
 }
 
 /// One side's use of a grant.
 #[derive(Debug, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS), ts(rename = "SideUse"))]
 struct Usage {
     /// One member's current counter.
     rows: Option<u64>,
@@ -176,37 +182,6 @@ impl Review {
     /// A row for each grant.
     #[must_use]
     pub fn table(&self) -> Table {
-        let day = |ms: Option<u64>| {
-            ms.and_then(|ms| local(UnixMillis(ms))).map(|it| it.date_naive().to_string()).unwrap_or_default()
-        };
-        let list = |values: &[String], none: &str| {
-            if values.is_empty() { none.to_owned() } else { values.join(" ") }
-        };
-        let rows = self.grants.iter().map(|it| {
-            let Terms { leaf, amended, data_sets, items, purposes, processor, quota_rows, .. } = &it.terms;
-            let quota = if *quota_rows == 0 { String::new() } else { format!(" of {quota_rows}") };
-            let [provided, consumed] = [&it.provider, &it.consumer]
-                .map(|side| side.rows.map(|rows| format!("{rows}{quota}")).unwrap_or_default());
-            let [served, used] =
-                [&it.provider, &it.consumer].map(|side| day(side.last_use.map(|it| it.at_ms)));
-            let amended = if *amended { leaf.to_string() } else { String::new() };
-            let head = [
-                it.leaf.to_string(),
-                it.state.to_string(),
-                it.marks.join(", ").replace('_', " "),
-                it.grantor.clone(),
-                it.grantee.clone(),
-            ];
-            let terms = [
-                processor.clone(),
-                data_sets.join(" "),
-                list(items, "all"),
-                list(purposes, "any"),
-                amended,
-                day(it.ends_at_ms),
-            ];
-            [&head[..], &terms, &[provided, consumed, served, used]].concat()
-        });
         let columns = [
             "leaf",
             "state",
@@ -224,15 +199,16 @@ impl Review {
             "provider_last_use",
             "consumer_last_use",
         ];
-        Table { columns: columns.into(), rows: rows.collect() }
+        Table { columns: columns.into(), rows: self.grants.iter().map(Reviewed::cells).collect() }
     }
 
     /// The counts, and what the review covers.
     #[must_use]
     pub fn summary(&self) -> Vec<String> {
         let ReviewOptions { at_ms, unused_days, expiring_days } = self.options;
-        let [unused, expiring] =
-            MARKS.map(|mark| self.grants.iter().filter(|it| it.marks.contains(&mark)).count());
+        let marked = |mark| self.grants.iter().filter(|grant| grant.marks.contains(&mark)).count();
+        let [unused, expiring] = [Mark::NoUseReported, Mark::Expiring].map(marked);
+
         vec![
             format!(
                 "at {}: {unused} with no use reported in {unused_days} days, {expiring} expiring within {expiring_days} days",
@@ -244,7 +220,23 @@ impl Review {
     }
 }
 
-const MARKS: [&str; 2] = ["no_use_reported", "expiring"];
+/// Why a current grant needs a look.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+enum Mark {
+    NoUseReported,
+    Expiring,
+}
+
+impl Mark {
+    const fn in_words(self) -> &'static str {
+        match self {
+            Self::NoUseReported => "no use reported",
+            Self::Expiring => "expiring",
+        }
+    }
+}
 
 impl Reviewed {
     fn of(
@@ -254,30 +246,63 @@ impl Reviewed {
         options: ReviewOptions,
     ) -> Self {
         let at = UnixMillis(options.at_ms);
-        let (state, terms) = (GrantState::at(authorisation, at), Terms::at(authorisation, at));
+        let state = GrantState::at(authorisation, at);
         let ends_at_ms = end_after(authorisation, at).map(|end| end.0);
-        let is_expiring = ends_at_ms
-            .is_some_and(|end| end <= at.0.saturating_add(u64::from(options.expiring_days) * DAY_MS));
-        let is_current = matches!(state, GrantState::InForce | GrantState::Suspended);
-        let marks = MARKS
-            .into_iter()
-            .zip([uses == [None; 2], is_expiring])
-            .filter(|(_, is_set)| is_current && *is_set);
+
+        let mut marks = Vec::new();
+        if matches!(state, GrantState::InForce | GrantState::Suspended) {
+            let horizon_ms = at.0.saturating_add(u64::from(options.expiring_days) * DAY_MS);
+            marks.extend((uses == [None; 2]).then_some(Mark::NoUseReported));
+            marks.extend(ends_at_ms.is_some_and(|end| end <= horizon_ms).then_some(Mark::Expiring));
+        }
+
         let [provider, consumer] = uses.map(|last_use| Usage { rows: None, last_use });
         let Authorisation { submitter, grantor, grantee, .. } = authorisation.clone();
-        let marks = marks.map(|(mark, _)| mark).collect();
         Self {
             leaf: leaf.0,
             submitter: submitter.0,
             state,
             grantor,
             grantee,
-            terms,
+            terms: Terms::at(authorisation, at),
             ends_at_ms,
             provider,
             consumer,
             marks,
         }
+    }
+
+    fn cells(&self) -> Vec<String> {
+        let day = |ms: Option<u64>| {
+            let time = ms.and_then(|ms| local(UnixMillis(ms)));
+            time.map(|time| time.date_naive().to_string()).unwrap_or_default()
+        };
+        let list = |values: &[String], none: &str| {
+            if values.is_empty() { none.to_owned() } else { values.join(" ") }
+        };
+
+        let terms = &self.terms;
+        let quota = if terms.quota_rows == 0 { String::new() } else { format!(" of {}", terms.quota_rows) };
+        let rows = |side: &Usage| side.rows.map(|rows| format!("{rows}{quota}")).unwrap_or_default();
+        let last_use = |side: &Usage| day(side.last_use.map(|used| used.at_ms));
+
+        vec![
+            self.leaf.to_string(),
+            self.state.to_string(),
+            self.marks.iter().map(|mark| mark.in_words()).collect::<Vec<_>>().join(", "),
+            self.grantor.clone(),
+            self.grantee.clone(),
+            terms.processor.clone(),
+            terms.data_sets.join(" "),
+            list(&terms.items, "all"),
+            list(&terms.purposes, "any"),
+            if terms.amended { terms.leaf.to_string() } else { String::new() },
+            day(self.ends_at_ms),
+            rows(&self.provider),
+            rows(&self.consumer),
+            last_use(&self.provider),
+            last_use(&self.consumer),
+        ]
     }
 }
 

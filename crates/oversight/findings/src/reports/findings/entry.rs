@@ -6,6 +6,7 @@ use muniment_reader::statement::Statement;
 use muniment_reader::words::{flags, kind_name, time};
 use serde::Serialize;
 
+use crate::finding::json::FindingJson;
 use crate::finding::{Finding, Reason, ShownBy};
 use crate::reports::Element;
 
@@ -129,21 +130,8 @@ fn cell(value: Option<impl ToString>) -> String {
 
 impl Element for Entry {
     fn json<'a>(&'a self, bureaus: &'a Bureaus) -> impl Serialize {
-        #[derive(Serialize)]
-        struct Json<'a, F> {
-            #[serde(flatten)]
-            finding: F,
-            kind: &'a str,
-            submitter: u32,
-            exchange: &'a str,
-            provider: &'a str,
-            consumer: &'a str,
-            what: &'a str,
-            rows: u64,
-        }
-
         let Self { finding, kind, submitter, exchange, provider, consumer, what, rows } = self;
-        Json {
+        ListedFindingJson {
             finding: finding.json(bureaus),
             kind,
             submitter: *submitter,
@@ -154,4 +142,19 @@ impl Element for Entry {
             rows: *rows,
         }
     }
+}
+
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub(super) struct ListedFindingJson<'a> {
+    #[serde(flatten)]
+    finding: FindingJson<'a>,
+    kind: &'a str,
+    submitter: u32,
+    exchange: &'a str,
+    provider: &'a str,
+    consumer: &'a str,
+    /// The data set or the licence, if there is one.
+    what: &'a str,
+    rows: u64,
 }

@@ -5,14 +5,16 @@ use std::io;
 use std::ops::Range;
 
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_reader::{Bureaus, OnFile as _, Result, Source};
-use serde_json::{Value, json};
+use muniment_reader::{Basis, Bureaus, OnFile as _, Result, Source};
+use serde::Serialize;
+use serde_json::Value;
 
-use super::{Findings, Selection};
+use super::{Entry, Findings, Selection, SortKey};
 use crate::cases::AwaitingCase;
-use crate::figures::Span;
+use crate::figures::{Audience, Span};
 use crate::finding::{Finding, FindingType};
 use crate::read::Evaluator;
+use crate::reports::Array;
 use crate::sum::{Sign, Sum as _};
 use crate::summary::{Position, Summary};
 
@@ -85,20 +87,20 @@ impl AwaitingRows {
         (row.span.count <= ROW_LEAVES_MAX).then_some(&mut row.leaves)
     }
 
-    fn into_json(self) -> Value {
+    fn into_json(self) -> Vec<AwaitingJson> {
         let rows = self.rows.into_iter().map(|((kind, claimant), mut row)| {
             row.leaves.sort_unstable();
             let leaves: Vec<u64> = row.leaves.iter().map(|(_, leaf)| *leaf).collect();
 
-            json!({
-                "type": kind.name(),
-                "claimant": claimant,
-                "count": row.span.count,
-                "first_ms": row.span.first_ms,
-                "last_ms": row.span.last_ms,
-                "leaves": (row.span.count <= ROW_LEAVES_MAX).then_some(leaves),
-                "until_ms": row.until_ms,
-            })
+            AwaitingJson {
+                r#type: kind.name(),
+                claimant,
+                count: row.span.count,
+                first_ms: row.span.first_ms,
+                last_ms: row.span.last_ms,
+                leaves: (row.span.count <= ROW_LEAVES_MAX).then_some(leaves),
+                until_ms: row.until_ms,
+            }
         });
         rows.collect()
     }
@@ -109,10 +111,41 @@ impl Findings {
     pub fn inbox(self, count: usize) -> Result<Value> {
         let found = self.shortened(count)?;
 
-        let mut json = json!({"basis": found.basis, "reader": found.audience});
-        json["findings"] =
-            serde_json::to_value(found.list()).map_err(io::Error::from).on_file("list the findings")?;
-        json["awaiting"] = found.awaiting.into_json();
-        Ok(json)
+        let inbox = InboxJson {
+            basis: &found.basis,
+            reader: found.audience,
+            findings: Array(&found.listed, &found.bureaus),
+            awaiting: found.awaiting.into_json(),
+        };
+        serde_json::to_value(inbox).map_err(io::Error::from).on_file("list the findings")
     }
+}
+
+/// The JSON of [`Findings::inbox`].
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+pub struct InboxJson<'a> {
+    basis: &'a Basis,
+    reader: Audience,
+    /// The latest of each group that concern the bureau or return to it, ascending by acceptance.
+    #[cfg_attr(feature = "typescript", ts(as = "Vec<super::entry::ListedFindingJson<'a>>"))]
+    findings: Array<'a, SortKey, Entry>,
+    awaiting: Vec<AwaitingJson>,
+}
+
+/// The findings of one type and source that await a reply. They must never be summed.
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct AwaitingJson {
+    #[cfg_attr(feature = "typescript", ts(type = "FindingType"))]
+    r#type: &'static str,
+    /// The bureau's own records have none, nor has a name without an owner.
+    claimant: Option<u32>,
+    count: usize,
+    first_ms: u64,
+    last_ms: u64,
+    /// Their records, unless they are very many.
+    leaves: Option<Vec<u64>>,
+    /// Limits a reply to the findings that are counted here.
+    until_ms: u64,
 }

@@ -22,6 +22,7 @@ use crate::view::View;
 pub const USES: [Kind; 3] = [Kind::AccessExecuted, Kind::DataDelivered, Kind::LicenceUsed];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS), ts(rename = "LastUse"))]
 pub(super) struct Use {
     pub(super) at_ms: u64,
     leaf: u64,
