@@ -2,9 +2,10 @@ import js from "@eslint/js";
 import { defineConfig } from "eslint/config";
 import ts from "typescript-eslint";
 
+const GENERATED = ["src/gen", "src/app/generated"];
 const MARKUP = "/^(innerHTML|outerHTML|insertAdjacentHTML|dangerouslySetInnerHTML|srcdoc)$/";
 
-export default defineConfig({ ignores: ["src/gen"] }, js.configs.recommended, ts.configs.strict, {
+export default defineConfig({ ignores: GENERATED }, js.configs.recommended, ts.configs.strict, {
   files: ["src/**"],
   extends: [ts.configs.strictTypeChecked],
   languageOptions: { parserOptions: { projectService: true } },

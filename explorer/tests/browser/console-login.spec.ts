@@ -4,8 +4,7 @@ import { join } from "node:path";
 
 import type { Page } from "@playwright/test";
 
-import type { Case } from "../../src/app/cases/case";
-import type { Review } from "../../src/app/review/review";
+import type { Case, Review } from "../../src/app/generated/json";
 import { audit } from "../support/audit";
 import { deploy, HAS_LOGIN } from "../support/console";
 import type { Deployment } from "../support/console";

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 
-import type { Case } from "../../src/app/cases/case";
+import type { Case } from "../../src/app/generated/json";
 import { audit } from "../support/audit";
 import { goTo, link, settled } from "../support/office";
 import { VERIFIER } from "../support/packages";

@@ -1,8 +1,7 @@
 // A supervisor's questions: what is established, and what is open or cleared.
 
 import { isAboutUse } from "../../src/app/findings/finding";
-import type { ListedFinding, State } from "../../src/app/findings/finding";
-import type { Reconciliation } from "../../src/app/reports/report";
+import type { ListedFinding, Reconciliation, State } from "../../src/app/generated/json";
 import { goTo, settled } from "../support/office";
 import { BUREAUS, card, downloadCsv, expect, fact, listed, test } from "./fixtures";
 

@@ -2,9 +2,7 @@
 
 import { join } from "node:path";
 
-import type { Case } from "../../src/app/cases/case";
-import type { ListedFinding } from "../../src/app/findings/finding";
-import type { Reconciliation } from "../../src/app/reports/report";
+import type { Case, ListedFinding, Reconciliation } from "../../src/app/generated/json";
 import { audit } from "../support/audit";
 import { goTo, link } from "../support/office";
 import { VERIFIER } from "../support/packages";

@@ -2,7 +2,7 @@
 
 import type { Page } from "@playwright/test";
 
-import type { Reconciliation } from "../../src/app/reports/report";
+import type { Reconciliation } from "../../src/app/generated/json";
 import { audit } from "../support/audit";
 import { goTo, link, localMonth, settled } from "../support/office";
 import { transferredBytes } from "../support/overview";

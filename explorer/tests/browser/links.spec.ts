@@ -2,7 +2,7 @@
 
 import type { Page } from "@playwright/test";
 
-import type { Case } from "../../src/app/cases/case";
+import type { Case } from "../../src/app/generated/json";
 import { appoint, settled, stayWithinMonth } from "../support/office";
 import { DevLedger } from "../support/programs";
 import { expect, test } from "./fixtures";

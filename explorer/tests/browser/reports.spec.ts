@@ -1,6 +1,6 @@
 // Reports that must not mislead.
 
-import type { Effectiveness } from "../../src/app/reports/report";
+import type { Effectiveness } from "../../src/app/generated/json";
 import { card, downloadCsv, expect, fact, listed, numbers, test } from "./fixtures";
 
 const DAY_MS = 86_400_000;

@@ -1,4 +1,4 @@
-import type { Review } from "../../src/app/review/review";
+import type { Review } from "../../src/app/generated/json";
 import { downloadCsv, expect, fact, test } from "./fixtures";
 
 test("the access review has the command line's terms, uses and marks", async ({ page, open, sample }) => {

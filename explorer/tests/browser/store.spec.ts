@@ -1,6 +1,6 @@
 // What the pages say about results from a store.
 
-import type { Reconciliation } from "../../src/app/reports/report";
+import type { Reconciliation } from "../../src/app/generated/json";
 import { expect, test } from "./fixtures";
 
 test("the inbox shows the first fill, and then how far it is behind", async ({ page, open }) => {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect } from "@playwright/test";
 import type { Locator, Page } from "@playwright/test";
 
-import type { ListedFinding } from "../../src/app/findings/finding";
+import type { ListedFinding } from "../../src/app/generated/json";
 import type { DevLedger } from "./programs";
 
 const MAPPING = `

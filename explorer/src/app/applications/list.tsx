@@ -11,13 +11,13 @@ import type { Column } from "../../ui/table";
 import { localDate } from "../../ui/time";
 import { useLoad } from "../../ui/use-load";
 import { useLedger } from "../data/ledger";
+import type { Application } from "../generated/json";
 import { Loaded } from "../loaded";
 import { SIDES } from "../reports/report";
 import type { Side } from "../reports/report";
 import { pageHref, thingHref } from "../route";
 import { ApplicationState, DataSets, IncompleteNotice, Texts } from "../sharing/inline";
 import { readApplications } from "../sharing/things";
-import type { Application } from "../sharing/things";
 
 interface TableProps {
   title: string;

@@ -10,13 +10,13 @@ import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { useActingBureau } from "../console/staff";
+import type { Application, Item } from "../generated/json";
 import { Loaded } from "../loaded";
 import { thingHref } from "../route";
 import { PartyFact, WishFacts } from "../sharing/facts";
 import { EventLine, HistoryCard } from "../sharing/history";
 import { APPLICATION_TONES, DataSets } from "../sharing/inline";
 import { readApplications, readItems } from "../sharing/things";
-import type { Application, Item } from "../sharing/things";
 import { WriteButton } from "../write/host";
 import { typedTerms } from "../write/values";
 

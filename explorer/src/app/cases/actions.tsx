@@ -8,9 +8,9 @@ import { Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { PackageExport } from "../console/package";
 import { useActingBureau } from "../console/staff";
+import type { Case } from "../generated/json";
 import { WriteButton } from "../write/host";
 import { summaryOf } from "./case";
-import type { Case } from "./case";
 import { Replies } from "./remark";
 import { CaseLine } from "./words";
 

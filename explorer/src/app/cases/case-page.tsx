@@ -12,12 +12,11 @@ import { Paged } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
 import { callLocal } from "../data/api";
 import { useLedger } from "../data/ledger";
+import type { Case, ViewList } from "../generated/json";
 import { ReplyCommands } from "../inbox/commands";
 import { Loaded } from "../loaded";
 import { ReceiptTable } from "../views/table";
-import type { View } from "../views/view";
 import { needsAnswer } from "./case";
-import type { Case } from "./case";
 import { CaseList } from "./list";
 
 function CaseCards({ of }: { of: Case }): JSX.Element {
@@ -48,11 +47,7 @@ export function CasePage({ index }: { index: bigint }): JSX.Element {
   const leaf = Number(index);
 
   const load = useLoad(async (signal) => {
-    const { views } = await callLocal<{ views: View[] }>(
-      "views",
-      { leaves: [leaf], unproven: stale },
-      signal,
-    );
+    const { views } = await callLocal<ViewList>("views", { leaves: [leaf], unproven: stale }, signal);
     return views[0]?.cases.find((each) => each.leaf === leaf);
   });
 

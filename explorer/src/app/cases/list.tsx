@@ -10,10 +10,10 @@ import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice, Status } from "../../ui/status";
 import { Paged } from "../../ui/table";
+import type { Case, Closing } from "../generated/json";
 import { thingHref } from "../route";
 import { CaseActions } from "./actions";
 import { summaryOf } from "./case";
-import type { Case, Closing } from "./case";
 import { Remark, Replies } from "./remark";
 import { caseTone, useCaseWords } from "./words";
 

@@ -10,12 +10,12 @@ import { useCaseColumns } from "../csv/cases";
 import { csvFile, sheetOf } from "../csv/file";
 import { Download } from "../download";
 import { FilterButtons, useFilter } from "../filter";
+import type { Case, Cases } from "../generated/json";
 import { Loaded } from "../loaded";
 import { BasisNotice, useGaps, GapNotices } from "../reports/basis";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { Option, RouteForm } from "../search/inputs";
 import { byUrgency, CASE_STATES, readCases } from "./case";
-import type { Case, Cases } from "./case";
 import { CaseList } from "./list";
 
 const FILTERS = ["all", ...CASE_STATES] as const;

@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { CASES_TEXT } from "../../text/cases";
 import { Fill, Quoted, Reference, Time } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
-import type { Reply } from "./case";
+import type { Reply } from "../generated/json";
 import { useCaseWords } from "./words";
 
 /** Tables show so many characters of a text. Its record has all. */

@@ -9,8 +9,9 @@ import { SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import type { Tone } from "../../ui/status";
+import type { Reply } from "../generated/json";
 import { thingHref } from "../route";
-import type { CaseSummary, Reply } from "./case";
+import type { CaseSummary } from "./case";
 
 interface Words {
   /** Such as `Bozhou Data Bureau denies “Report missing”`. */

@@ -12,6 +12,7 @@ import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { ApplicationTable } from "../applications/list";
 import { useActingBureau } from "../console/staff";
+import type { Entry } from "../generated/json";
 import { GrantTable } from "../grants/list";
 import { Loaded } from "../loaded";
 import { pageHref } from "../route";
@@ -19,7 +20,6 @@ import { DescriptionFacts, PartyFact } from "../sharing/facts";
 import { HistoryCard } from "../sharing/history";
 import { IncompleteNotice } from "../sharing/inline";
 import { readApplications, readEntry, readGrants } from "../sharing/things";
-import type { Entry } from "../sharing/things";
 import { WriteButton } from "../write/host";
 
 function Actions({ entry }: { entry: Entry }): JSX.Element {

@@ -13,22 +13,15 @@ import type { Column } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
 import { useActingBureau } from "../console/staff";
 import { callLocal } from "../data/api";
+import type { Catalogue, Entry } from "../generated/json";
 import { Loaded } from "../loaded";
 import { thingHref } from "../route";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { RouteForm } from "../search/inputs";
 import { IncompleteNotice } from "../sharing/inline";
-import type { Entry, Listed } from "../sharing/things";
 import { WriteButton } from "../write/host";
 
-interface Found extends Listed {
-  readonly entries: readonly Entry[];
-  readonly has_more: boolean;
-  /** Whether the rules in force let every bureau read the others' entries. */
-  readonly is_common: boolean;
-}
-
-function Entries({ found }: { found: Found }): JSX.Element {
+function Entries({ found }: { found: Catalogue }): JSX.Element {
   const text = useText(SHARING_TEXT);
   const { field } = useText(SCHEMA_TEXT);
 
@@ -76,7 +69,7 @@ export function CataloguePage({ params }: { params: URLSearchParams }): JSX.Elem
   const words = params.get("text") ?? "";
   const withWithdrawn = params.has("withdrawn");
   const load = useLoad(async (signal) =>
-    callLocal<Found>(
+    callLocal<Catalogue>(
       "catalogue",
       { text: words, provider: readBureau(params), with_closed: withWithdrawn },
       signal,

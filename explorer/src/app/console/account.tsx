@@ -4,7 +4,7 @@ import { CONSOLE_TEXT } from "../../text/console";
 import { Joined, Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
-import type { Staff } from "../data/ledger";
+import type { Staff } from "../generated/json";
 import { SignOutButton } from "./login";
 
 /** Who is signed in, and with which roles. */

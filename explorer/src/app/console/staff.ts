@@ -2,7 +2,7 @@
 
 import { useDirectory } from "../data/directory";
 import { useLedger } from "../data/ledger";
-import type { StaffRole } from "../data/ledger";
+import type { StaffRole } from "../generated/json";
 
 export function useIsConsole(): boolean {
   return Boolean(useLedger().context.console);

@@ -9,8 +9,8 @@ import { useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
 import { summaryOf } from "../cases/case";
-import type { Case } from "../cases/case";
 import { useCaseWords } from "../cases/words";
+import type { Case } from "../generated/json";
 import { optionalTime, SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
 

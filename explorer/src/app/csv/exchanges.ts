@@ -12,9 +12,10 @@ import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
 import { useCaseWords } from "../cases/words";
 import { useFindingWords } from "../findings/words";
+import type { Exchange, SideReport } from "../generated/json";
 import { useDifferenceValue, useOnlyReporter, useRemarks } from "../reports/remarks";
 import { SIDES } from "../reports/report";
-import type { Exchange, Side, SideReport } from "../reports/report";
+import type { Side } from "../reports/report";
 import { SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
 

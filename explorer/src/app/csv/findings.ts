@@ -12,8 +12,8 @@ import { SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
 import { useCaseWords } from "../cases/words";
-import type { ListedFinding } from "../findings/finding";
 import { useFindingWords } from "../findings/words";
+import type { ListedFinding } from "../generated/json";
 import { SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
 

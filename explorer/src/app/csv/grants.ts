@@ -7,19 +7,19 @@ import { SCHEMA_TEXT } from "../../text/schema";
 import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
 import { useDirectory } from "../data/directory";
+import type { Reviewed } from "../generated/json";
 import { SIDES } from "../reports/report";
-import type { Grant } from "../review/review";
 import { optionalTime, SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
 
-export function useGrantColumns(): SheetColumn<Grant>[] {
+export function useGrantColumns(): SheetColumn<Reviewed>[] {
   const [text, common, csv] = [useText(REVIEW_TEXT), useText(COMMON_TEXT), useText(CSV_TEXT)];
   const [{ field }, { titles }, zone] = [useText(SCHEMA_TEXT), useDirectory(), zoneName()];
   return [
     [field("authorisation"), ({ leaf }) => leaf],
     [text.state, ({ state }) => text.states[state]],
     [text.marked, ({ marks }) => marks.map((mark) => text.marks[mark]).join(SEPARATOR)],
-    ...(["grantor", "grantee"] as const).flatMap((party): SheetColumn<Grant>[] => [
+    ...(["grantor", "grantee"] as const).flatMap((party): SheetColumn<Reviewed>[] => [
       [field(party), (grant) => grant[party]],
       [csv.titleOf(field(party)), (grant) => titles.party(grant[party])],
     ]),
@@ -28,7 +28,7 @@ export function useGrantColumns(): SheetColumn<Grant>[] {
       csv.titleOf(field("data_sets")),
       ({ terms }) => terms.data_sets.map((name) => titles.dataSet(name) ?? name).join(SEPARATOR),
     ],
-    ...(["data_sets", "items", "purposes"] as const).map((name): SheetColumn<Grant> => [
+    ...(["data_sets", "items", "purposes"] as const).map((name): SheetColumn<Reviewed> => [
       field(name),
       ({ terms }) => terms[name].join(SEPARATOR),
     ]),
@@ -37,7 +37,7 @@ export function useGrantColumns(): SheetColumn<Grant>[] {
     [text.validFrom, ({ terms }) => timeCell(terms.valid_from_ms)],
     [text.ends, ({ ends_at_ms }) => optionalTime(ends_at_ms)],
     [field("quota_rows"), ({ terms }) => terms.quota_rows || ""],
-    ...SIDES.flatMap((side): SheetColumn<Grant>[] => [
+    ...SIDES.flatMap((side): SheetColumn<Reviewed>[] => [
       [`${field(side)} / ${text.rows} / ${common.unproven}`, (grant) => grant[side].rows],
       [`${field(side)} / ${text.lastUse}`, (grant) => optionalTime(grant[side].last_use?.at_ms)],
       [`${field(side)} / ${common.record}`, (grant) => grant[side].last_use?.leaf],

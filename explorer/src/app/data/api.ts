@@ -6,27 +6,17 @@ import type { DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/
 import { PROBLEM_TEXT } from "../../text/shell";
 import { stored } from "../../ui/storage";
 import type { Failure, Result, Step } from "../../verifier";
+import type { SentProblem } from "../generated/json";
 
 /** With these, a proxy says that it could not reach the console. */
 const GATEWAY_FAILURES = [502, 503, 504];
 
 export type ProblemClass = keyof typeof PROBLEM_TEXT.en;
 
-/** A failed call, as the server describes it. */
-export interface Problem {
+/** A failed call, as the server or the page describes it. Without `recorded`, the request wrote nothing. */
+export interface Problem extends Partial<Omit<SentProblem, "class">> {
   readonly class: ProblemClass;
   readonly message: string;
-  readonly reason?: string | null;
-  readonly advice?: string | null;
-  /** Why the console refused, and the records that this concerns. */
-  readonly code?: string;
-  readonly leaves?: readonly number[];
-  /** The login provider's name for a person who is not listed. */
-  readonly subject?: string;
-  /** How far the store is filled, if the server knows. */
-  readonly progress?: { readonly done: number; readonly total: number };
-  /** What a confirmation left in the ledger. If it is absent, this request wrote nothing. */
-  readonly recorded?: "no" | "unknown" | "partly";
 }
 
 export class CallError extends Error {

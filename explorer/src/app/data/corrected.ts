@@ -5,6 +5,7 @@ import { toBinary } from "@bufbuild/protobuf";
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
 import { toBase64 } from "../../verifier";
 import type { Leaf } from "../../verifier";
+import type { CorrectedMatches } from "../generated/json";
 import type { Answer } from "./answer";
 import { CallError, callLocal } from "./api";
 import type { Ledger } from "./ledger";
@@ -35,11 +36,7 @@ async function readChanges(
   };
 
   try {
-    const found = await callLocal<{ leaves: number[]; corrected_away: number[] }>(
-      "corrected-matches",
-      request,
-      signal,
-    );
+    const found = await callLocal<CorrectedMatches>("corrected-matches", request, signal);
     return { gained: found.leaves, lost: found.corrected_away };
   } catch (error) {
     // The last copy of a ledger may be damaged elsewhere. Its answers are marked as incomplete anyway.

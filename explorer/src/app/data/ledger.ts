@@ -17,6 +17,7 @@ import {
   verifyRecordPage,
 } from "../../verifier";
 import type { Leaf, Step, Trust, VerifiedCheckpoint, VerifiedReceipt } from "../../verifier";
+import type { Context } from "../generated/json";
 import { callLocal, ifNotFound, relay, VerificationError, verified } from "./api";
 
 export const METHODS = LedgerService.method;
@@ -24,31 +25,6 @@ export const METHODS = LedgerService.method;
 /** Evidence that was requested must also be about what was requested. */
 export const FETCHED_RECEIPT_STEPS = [...RECEIPT_STEPS, "question"] as const;
 export const FETCHED_PAGE_STEPS = [...PAGE_STEPS, "question"] as const;
-
-export type StaffRole =
-  "reader" | "responder" | "grantor" | "supervisor" | "exporter" | "applicant" | "approver" | "enquirer";
-
-/** The person who uses the console. */
-export interface Staff {
-  readonly subject: string;
-  readonly roles: readonly StaffRole[];
-  /** Whether this is the demonstration, which has a token instead of a login. */
-  readonly demo: boolean;
-}
-
-/** The context with which the local program reads. */
-interface Context {
-  readonly name: string;
-  /** The number of its bureau, if it states one. */
-  readonly bureau: number | null;
-  readonly stale: boolean;
-  /** That of the zone in which the local program counts days. */
-  readonly utc_offset_minutes: number;
-  /** The text of its trust file. */
-  readonly trust: string;
-  /** `null` in the plain explorer, which cannot write. */
-  readonly console: Staff | null;
-}
 
 export interface FetchedReceipt extends VerifiedReceipt {
   readonly file: Uint8Array;

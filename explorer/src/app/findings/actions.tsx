@@ -10,9 +10,9 @@ import { RecordLinks } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useActingBureau } from "../console/staff";
+import type { Finding } from "../generated/json";
 import { WriteButton } from "../write/host";
 import { isCounted, isUndecided } from "./finding";
-import type { Finding } from "./finding";
 import { FindingLine, useFindingWords } from "./words";
 
 const CASE_RECORDS_MAX = 64;

@@ -1,6 +1,6 @@
 // The orders of lists. Each takes findings that ascend by time.
 
-import type { ListedFinding } from "./finding";
+import type { ListedFinding } from "../generated/json";
 
 /** The local program limits each such group separately, so that a flood in one cuts no other. */
 export function groupOf({ state, type, bureau, claimant, returns_to }: ListedFinding): string {

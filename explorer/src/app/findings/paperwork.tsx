@@ -10,9 +10,9 @@ import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
+import type { BureauReporting, LateBureau } from "../generated/json";
 import { Count } from "./count";
 import { REPORT_COUNTS } from "./finding";
-import type { BureauReporting, LateBureau } from "./finding";
 import type { TotalsProps } from "./states";
 import { useFindingWords } from "./words";
 

@@ -1,16 +1,8 @@
 // Asks the local program for the findings of a period.
 
 import { callLocal, notFoundIsEmpty } from "../data/api";
-import type { Basis } from "../reports/report";
+import type { FindingsReport } from "../generated/json";
 import { readPeriod } from "../search/values";
-import type { FindingTotals, ListedFinding, PilotDay } from "./finding";
-
-export interface FindingsReport extends FindingTotals {
-  readonly basis: Basis;
-  readonly days: readonly PilotDay[];
-  /** The latest of each group (see `groupOf`), ascending by time. */
-  readonly findings: readonly ListedFinding[];
-}
 
 interface Listing {
   /** How many findings of each group (see `groupOf`) are listed. */

@@ -1,11 +1,12 @@
 // Which findings a list shows. Each count links to one.
 
+import type { Finding, FindingType, State } from "../generated/json";
 import { pageHref } from "../route";
 import { parseBureau } from "../search/bureau-choice";
 import { readValues } from "../search/values";
 import type { FieldName } from "../search/values";
 import { CLEARING_REASONS, FINDING_TYPES, isAboutUse, STATES } from "./finding";
-import type { ClearingReason, Finding, FindingType, State } from "./finding";
+import type { ClearingReason } from "./finding";
 import type { Scope } from "./read";
 
 /** An absent condition selects all. A bureau that is `null` selects the findings without one. */

@@ -12,9 +12,9 @@ import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { Remark } from "../cases/remark";
 import { CaseLine } from "../cases/words";
+import type { ListedFinding } from "../generated/json";
 import { targetHref } from "../route";
 import { FindingActions, JointCaseActions } from "./actions";
-import type { ListedFinding } from "./finding";
 import { toneOf, useFindingWords } from "./words";
 
 export interface TableOptions {

@@ -10,8 +10,8 @@ import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import type { Tone } from "../../ui/status";
 import { duration } from "../../ui/time";
+import type { Finding } from "../generated/json";
 import { isAboutUse, isUndecided } from "./finding";
-import type { Finding } from "./finding";
 
 type Text = typeof FINDING_TEXT.en;
 

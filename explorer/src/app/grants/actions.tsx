@@ -6,9 +6,9 @@ import { ACTION_TEXT } from "../../text/write";
 import { Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useActingBureau } from "../console/staff";
+import type { Grant, Item } from "../generated/json";
 import { PartyFact } from "../sharing/facts";
 import { DataSets } from "../sharing/inline";
-import type { Grant, Item } from "../sharing/things";
 import { WriteButton } from "../write/host";
 import { typedTerms } from "../write/values";
 

@@ -11,12 +11,12 @@ import { useLoad } from "../../ui/use-load";
 import { useActingBureau } from "../console/staff";
 import { useLedger } from "../data/ledger";
 import { FilterButtons, useFilter } from "../filter";
+import type { Grant } from "../generated/json";
 import { Loaded } from "../loaded";
 import type { Side } from "../reports/report";
 import { pageHref, thingHref } from "../route";
 import { DataSets, GrantState, IncompleteNotice, Texts } from "../sharing/inline";
 import { readGrants } from "../sharing/things";
-import type { Grant } from "../sharing/things";
 
 const FILTERS = ["current", "suspended", "ended"] as const;
 type Filter = (typeof FILTERS)[number];

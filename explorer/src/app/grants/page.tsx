@@ -19,6 +19,7 @@ import { ifNotFound } from "../data/api";
 import { useLedger } from "../data/ledger";
 import { askInParts } from "../data/merged";
 import { useSearch } from "../data/use-search";
+import type { Event, Grant, Item } from "../generated/json";
 import { Loaded } from "../loaded";
 import { Timeline } from "../pages/timeline";
 import { targetHref, thingHref } from "../route";
@@ -27,7 +28,6 @@ import { TermsFacts } from "../sharing/facts";
 import { EventLine, HistoryCard } from "../sharing/history";
 import { DataSets, GRANT_TONES } from "../sharing/inline";
 import { readGrants, readItems } from "../sharing/things";
-import type { Event, Grant, Item } from "../sharing/things";
 import { Viewed } from "../views/viewed";
 import { GrantActions } from "./actions";
 

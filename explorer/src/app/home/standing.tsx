@@ -6,10 +6,11 @@ import { HOME_TEXT } from "../../text/home";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { isAboutUse } from "../findings/finding";
-import type { FindingTotals, PairStates, State } from "../findings/finding";
+import type { FindingTotals } from "../findings/finding";
 import type { Scope } from "../findings/read";
 import { selectionHref } from "../findings/selection";
 import type { Selection } from "../findings/selection";
+import type { PairStates, State } from "../generated/json";
 
 function total(rows: readonly PairStates[], ...states: State[]): number {
   return rows.reduce((sum, row) => sum + states.reduce((inRow, state) => inRow + row[state], 0), 0);

@@ -10,7 +10,7 @@ import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import { localDate } from "../../ui/time";
 import { useLedger } from "../data/ledger";
-import type { Awaiting } from "../inbox/inbox";
+import type { Awaiting } from "../generated/json";
 import { Unready } from "../inbox/unready";
 import { partsOf, useWork, valueOf } from "../inbox/work";
 import type { Work } from "../inbox/work";

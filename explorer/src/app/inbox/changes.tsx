@@ -9,10 +9,10 @@ import { useText } from "../../ui/preferences";
 import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { localDate } from "../../ui/time";
+import type { GrantChange } from "../generated/json";
 import { thingHref } from "../route";
 import { EventLine } from "../sharing/history";
 import { DataSets } from "../sharing/inline";
-import type { GrantChange } from "./work";
 
 /** The latest first. New grants come last, because nobody has to stop anything for them. */
 function inOrder(changes: readonly GrantChange[]): GrantChange[] {

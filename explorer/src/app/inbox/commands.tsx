@@ -6,7 +6,7 @@ import { INBOX_TEXT } from "../../text/inbox";
 import { useText } from "../../ui/preferences";
 import { useIsConsole } from "../console/staff";
 import type { Scope } from "../findings/read";
-import type { Finding, FindingType } from "../findings/finding";
+import type { Finding, FindingType } from "../generated/json";
 import { readPeriod } from "../search/values";
 
 export function typeOption(type: FindingType): string {

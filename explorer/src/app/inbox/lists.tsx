@@ -6,13 +6,12 @@ import { INBOX_TEXT } from "../../text/inbox";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import { isCounted, isUndecided } from "../findings/finding";
-import type { ListedFinding } from "../findings/finding";
 import { FindingList } from "../findings/list";
+import type { Inbox, ListedFinding } from "../generated/json";
 import { Loaded } from "../loaded";
 import type { Props } from "./rows";
 import { CaseCommands, ReplyCommands, typeOption } from "./commands";
 import { INBOX_LISTED, readInbox, readServed } from "./inbox";
-import type { Inbox } from "./inbox";
 
 type List = "changed" | "awaiting" | "other";
 

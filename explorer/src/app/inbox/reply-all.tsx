@@ -10,9 +10,9 @@ import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useActingBureau } from "../console/staff";
 import type { Scope } from "../findings/read";
+import type { Awaiting } from "../generated/json";
 import { readPeriod } from "../search/values";
 import { WriteButton } from "../write/host";
-import type { Awaiting } from "./inbox";
 import { useSource } from "./source";
 
 interface Props {

@@ -9,21 +9,20 @@ import { ACTION_TEXT } from "../../text/write";
 import { Bureau, Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { dayOrMinute, localDate } from "../../ui/time";
-import type { Case } from "../cases/case";
 import { shortened } from "../cases/remark";
 import { useActingBureau } from "../console/staff";
 import { Dates } from "../findings/dates";
 import type { Scope } from "../findings/read";
 import { selectionHref } from "../findings/selection";
+import type { Awaiting, Case, Duty } from "../generated/json";
 import { thingHref } from "../route";
 import { DataSetLinks, DataSets } from "../sharing/inline";
 import { WriteButton } from "../write/host";
 import { periodOptions, ReplyCommands, typeOption } from "./commands";
-import type { Awaiting } from "./inbox";
 import { ReplyToAll } from "./reply-all";
 import { useSource } from "./source";
 import { valueOf } from "./work";
-import type { Duty, Work } from "./work";
+import type { Work } from "./work";
 
 export interface Row {
   readonly key: string;

@@ -2,7 +2,7 @@ import { FINDING_TEXT } from "../../text/finding";
 import { INBOX_TEXT } from "../../text/inbox";
 import { useText } from "../../ui/preferences";
 import { useFindingWords } from "../findings/words";
-import type { Awaiting } from "./inbox";
+import type { Awaiting } from "../generated/json";
 
 /** Where the findings of a row come from, in words. */
 export function useSource(): (row: Awaiting) => string {

@@ -3,45 +3,11 @@
 import { useLoad } from "../../ui/use-load";
 import type { Load } from "../../ui/use-load";
 import { needsAnswer, readCases } from "../cases/case";
-import type { Case } from "../cases/case";
 import { callLocal } from "../data/api";
 import { useLedger } from "../data/ledger";
 import type { Scope } from "../findings/read";
-import type { Event, Listed } from "../sharing/things";
+import type { Agenda, Case, Inbox } from "../generated/json";
 import { readInbox } from "./inbox";
-import type { Inbox } from "./inbox";
-
-/** A reply that the bureau owes. */
-export interface Duty {
-  readonly kind: "application" | "objection" | "recall";
-  readonly leaf: number;
-  readonly state: "open" | "overdue";
-  /** The bureau that waits for it. */
-  readonly bureau: number;
-  readonly data_sets: readonly string[];
-  /** The purposes, the ground or the reason. */
-  readonly text: string;
-  readonly grant: number | null;
-  /** The last day, and the exact time if a recall states one. */
-  readonly due_day: string | null;
-  readonly due_ms: number | null;
-  readonly wanted_by_ms: number | null;
-}
-
-/** What another bureau has done to a grant that this one holds. It needs no reply. */
-export interface GrantChange {
-  readonly grant: number;
-  readonly data_sets: readonly string[];
-  readonly event: Event;
-}
-
-export interface Agenda extends Listed {
-  /** The earliest due first. */
-  readonly tasks: readonly Duty[];
-  readonly changes: readonly GrantChange[];
-  /** The years in which days were counted. One without a version has no adopted calendar. */
-  readonly calendars: readonly { readonly year: number; readonly version: number | null }[];
-}
 
 interface OpenCases {
   readonly toAnswer: readonly Case[];

@@ -15,17 +15,13 @@ import type { Column } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
 import type { Load } from "../../ui/use-load";
 import type { Member, VerifiedCheckpoint } from "../../verifier";
-import type { Problem } from "../data/api";
 import { useLedger } from "../data/ledger";
+import type { Member as Progress } from "../generated/json";
 import { Loaded, ProblemNotice } from "../loaded";
 
-export interface Endpoint {
-  readonly endpoint: string;
-  readonly node_id?: number;
-  readonly leader_id?: number | null;
-  readonly tree_size?: number;
-  readonly error?: Problem;
-}
+/** It has either its progress or an error. */
+export type Endpoint = Pick<Progress, "endpoint"> &
+  Partial<Extract<Progress, { node_id: number }> & Extract<Progress, { error: object }>>;
 
 /** Endpoints whose checkpoint contradicts one that the local program has pinned. */
 export function Conflicts({ endpoints }: { endpoints: readonly Endpoint[] }): JSX.Element {

@@ -12,30 +12,14 @@ import type { Tone } from "../../ui/status";
 import { dayOrMinute } from "../../ui/time";
 import { callLocal } from "../data/api";
 import { useDirectory } from "../data/directory";
+import type { LicenceState, LicenceStatus, LicenceTerm } from "../generated/json";
 import { PartyFact } from "../sharing/facts";
-import type { Period } from "../sharing/things";
 
-type Status = keyof typeof LICENCE_TEXT.en.statuses;
-
-interface Term {
-  readonly type: string;
-  readonly period: Period;
-  readonly consent_required: boolean;
-  readonly suspensions: readonly Period[];
-  readonly revoked_from_ms: number | null;
-}
-
-export interface LicenceState {
-  /** Both are spelled as in records. */
-  readonly number: string;
-  readonly issuer: string;
-  readonly has_owner: boolean;
-  readonly status: Status;
-  /** The current term and the future ones, if the bureau may read them. */
-  readonly terms: readonly Term[];
-}
-
-const TONES: Partial<Record<Status, Tone>> = { valid: "good", unknown: "warning", cannot_tell: "warning" };
+const TONES: Partial<Record<LicenceStatus, Tone>> = {
+  valid: "good",
+  unknown: "warning",
+  cannot_tell: "warning",
+};
 
 export function readLicence(issuer: string, number: string, signal: AbortSignal): Promise<LicenceState> {
   return callLocal("licence", { issuer, number }, signal);
@@ -52,7 +36,7 @@ export function printedNumber(number: string): string {
   }
 }
 
-function TermFacts({ term }: { term: Term }): JSX.Element {
+function TermFacts({ term }: { term: LicenceTerm }): JSX.Element {
   const text = useText(LICENCE_TEXT);
   const { field } = useText(SCHEMA_TEXT);
 

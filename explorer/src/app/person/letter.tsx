@@ -12,36 +12,15 @@ import { dayOrMinute, localDate } from "../../ui/time";
 import { shortened } from "../cases/remark";
 import { isAboutUse, isUndecided } from "../findings/finding";
 import { useFindingWords } from "../findings/words";
+import type { PersonUse, Usage as SentUsage } from "../generated/json";
 import { printedNumber } from "../licences/state";
 import { Texts } from "../sharing/inline";
-import type { View } from "../views/view";
 
-/** Its values are those after corrections. */
-interface Use {
-  readonly leaf: number;
-  readonly kind: string;
-  readonly reporter: number;
-  readonly from_ms: number;
-  /** `null` if another bureau reported it in a name that it does not answer for. */
-  readonly used_by: string | null;
-  readonly source: string;
-  /** The data set or the licence. */
-  readonly what: string;
-  readonly title: string | null;
-  readonly purpose: string;
-  readonly matter: string;
-  readonly outcome: string;
-  readonly view: View;
-}
-
-export interface Usage {
-  readonly years: readonly number[];
-  readonly uses: readonly Use[];
+export interface Usage extends Omit<SentUsage, "not_covered"> {
   readonly not_covered: readonly (keyof typeof PERSON_TEXT.en.gaps)[];
-  readonly may_lack_decisions: boolean;
 }
 
-function Remarks({ use: { view, outcome, reporter }, own }: { use: Use; own: number }): JSX.Element {
+function Remarks({ use: { view, outcome, reporter }, own }: { use: PersonUse; own: number }): JSX.Element {
   const text = useText(PERSON_TEXT);
   const schema = useText(SCHEMA_TEXT);
   const { concerned } = useFindingWords();
@@ -71,7 +50,7 @@ interface Props {
 export function Letter({ bureau, ending, usage }: Props): JSX.Element {
   const text = useText(PERSON_TEXT);
 
-  const what = (use: Use): JSX.Element => (
+  const what = (use: PersonUse): JSX.Element => (
     <div class="lines">
       <Quoted
         text={use.kind === "licence_used" ? text.licence(printedNumber(use.what)) : (use.title ?? use.what)}
@@ -81,7 +60,7 @@ export function Letter({ bureau, ending, usage }: Props): JSX.Element {
       </span>
     </div>
   );
-  const columns: Column<Use>[] = [
+  const columns: Column<PersonUse>[] = [
     { name: text.when, cell: ({ from_ms }) => <span class="time">{dayOrMinute(from_ms, 0)}</span> },
     {
       name: text.usedBy,

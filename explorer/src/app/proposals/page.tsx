@@ -13,22 +13,10 @@ import { Paged } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
 import { callLocal } from "../data/api";
 import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
+import type { Proposal, Proposals } from "../generated/json";
 import { Loaded } from "../loaded";
 
 const PAGE_PROPOSALS = 10;
-
-/** One member's word. */
-interface Proposal {
-  readonly leaf: number;
-  /** The bureaus that approved it. */
-  readonly approvals: readonly number[];
-  readonly adopted_leaf: number | null;
-}
-
-interface Proposals {
-  readonly needed: number;
-  readonly proposals: readonly Proposal[];
-}
 
 function Approvals({ of, needed }: { of: Proposal; needed: number }): JSX.Element {
   const text = useText(PROPOSALS_TEXT);

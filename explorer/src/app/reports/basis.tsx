@@ -12,8 +12,8 @@ import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { duration } from "../../ui/time";
 import type { Scope } from "../findings/read";
+import type { Basis } from "../generated/json";
 import { readPeriod } from "../search/values";
-import type { Basis } from "./report";
 
 export function PeriodFact({ scope }: { scope: Scope }): JSX.Element {
   const { sinceMs = 0, untilMs = 0 } = readPeriod(new URLSearchParams(scope));

@@ -16,10 +16,10 @@ import type { SheetColumn } from "../csv/file";
 import { useDirectory } from "../data/directory";
 import { Download } from "../download";
 import type { Scope } from "../findings/read";
+import type { NamedTotal, Reconciliation } from "../generated/json";
 import { pageHref } from "../route";
 import { useGaps } from "./basis";
 import { STATUSES } from "./report";
-import type { DataSetTotal, Reconciliation } from "./report";
 
 const SHOWN = ["exchanges", "matched", "mismatched", "one_sided"] as const;
 
@@ -37,23 +37,23 @@ export function DataSetsCard({
   if (totals.length === 0) return null;
   const nameOf = (count: "exchanges" | (typeof STATUSES)[number]): string =>
     count === "exchanges" ? text.exchanges : statuses[count][0];
-  const dataSet = ({ name }: DataSetTotal): JSX.Element => (
+  const dataSet = ({ name }: NamedTotal): JSX.Element => (
     <a href={pageHref("search", { ...scope, data_set: name })}>
       <Named kind="dataSet" name={name} />
     </a>
   );
-  const columns: Column<DataSetTotal>[] = [
+  const columns: Column<NamedTotal>[] = [
     { name: text.dataSet, cell: (total) => (total.name ? dataSet(total) : text.noDataSet) },
     ...SHOWN.map((count) => ({
       name: nameOf(count),
-      cell: (total: DataSetTotal) => grouped(total[count]),
+      cell: (total: NamedTotal) => grouped(total[count]),
       isNumber: true,
     })),
   ];
-  const sheetColumns: SheetColumn<DataSetTotal>[] = [
+  const sheetColumns: SheetColumn<NamedTotal>[] = [
     [text.dataSet, ({ name }) => name],
     [csv.titleOf(text.dataSet), ({ name }) => titles.dataSet(name)],
-    ...(["exchanges", ...STATUSES] as const).map((count): SheetColumn<DataSetTotal> => [
+    ...(["exchanges", ...STATUSES] as const).map((count): SheetColumn<NamedTotal> => [
       nameOf(count),
       (total) => total[count],
     ]),

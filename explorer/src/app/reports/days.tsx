@@ -11,7 +11,7 @@ import type { SheetColumn } from "../csv/file";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
 import { USE_COUNTS, PILOT_COUNTS, sumOf } from "../findings/finding";
-import type { Pilot, PilotDay } from "../findings/finding";
+import type { Pilot, PilotDay } from "../generated/json";
 import { Plot } from "../plot";
 import { useGaps } from "./basis";
 import type { ComparedPeriods } from "./periods";

@@ -7,6 +7,7 @@ import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { callLocal, notFoundIsEmpty } from "../data/api";
+import type { Effectiveness } from "../generated/json";
 import { Loaded } from "../loaded";
 import { pageHref } from "../route";
 import { Option, RouteForm } from "../search/inputs";
@@ -16,7 +17,6 @@ import { FigureCards } from "./figures";
 import { DateInputs, periodParams, readPeriods } from "./periods";
 import type { ComparedPeriods } from "./periods";
 import { PilotCard } from "./pilot";
-import type { Effectiveness } from "./report";
 
 function ReportView({ report, periods }: ComparedPeriods): JSX.Element {
   const [text, { basis, before, after }] = [useText(EFFECTIVENESS_TEXT), report];

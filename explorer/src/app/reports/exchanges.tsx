@@ -16,10 +16,11 @@ import { useLedger } from "../data/ledger";
 import { CaseLine } from "../cases/words";
 import { isCounted } from "../findings/finding";
 import { FindingLine } from "../findings/words";
+import type { Exchange, SideReport } from "../generated/json";
 import { pageHref } from "../route";
 import { useDifferenceValue, useOnlyReporter, useRemarks } from "./remarks";
 import { SIDES } from "./report";
-import type { Exchange, Side, SideReport } from "./report";
+import type { Side } from "./report";
 
 /** Only auditors and supervisors may search by an exchange ID alone. Others add a name that they own. */
 function ExchangeLink({ row }: { row: Exchange }): JSX.Element {

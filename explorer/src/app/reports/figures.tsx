@@ -15,11 +15,11 @@ import { FLAGS } from "../../verifier";
 import { csvFile } from "../csv/file";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
+import type { PeriodReport } from "../generated/json";
 import { pageHref } from "../route";
 import { useGaps } from "./basis";
 import { periodParams } from "./periods";
 import type { ComparedPeriods } from "./periods";
-import type { PeriodReport } from "./report";
 
 function useFigure(): (period: PeriodReport, name: string) => string {
   const { units } = useText(EFFECTIVENESS_TEXT);

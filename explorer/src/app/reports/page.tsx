@@ -21,6 +21,7 @@ import type { Scope } from "../findings/read";
 import { StatesCard } from "../findings/states";
 import { Summary } from "../findings/summary";
 import { useFindingWords } from "../findings/words";
+import type { Reconciliation } from "../generated/json";
 import { Loaded } from "../loaded";
 import { PrintButton } from "../print";
 import { PeriodForm } from "../search/inputs";
@@ -28,7 +29,6 @@ import { BasisNotice, LagNotice, PeriodFact, useGaps, WithheldNotice } from "./b
 import { DataSetsCard } from "./data-sets";
 import { MonthLinks, monthOf, monthScope, monthsLater } from "./month";
 import { reconcile, STATUSES } from "./report";
-import type { Reconciliation } from "./report";
 import { StatusesCard } from "./statuses";
 import { DataSetBars, PairBars, TrafficPlot, Volumes } from "./traffic";
 

@@ -5,8 +5,8 @@ import type { JSX } from "preact";
 import { SEARCH_TEXT } from "../../text/search";
 import { useText } from "../../ui/preferences";
 import { localDate, startOfDay } from "../../ui/time";
+import type { Effectiveness } from "../generated/json";
 import { InputError, parseDate, readValues } from "../search/values";
-import type { Effectiveness } from "./report";
 
 export const PERIOD_DAYS = 14;
 

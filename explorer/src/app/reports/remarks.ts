@@ -5,7 +5,7 @@ import { RECONCILIATION_TEXT } from "../../text/reconciliation";
 import { SCHEMA_TEXT } from "../../text/schema";
 import { useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
-import type { Exchange } from "./report";
+import type { Exchange } from "../generated/json";
 
 /** What a reader must know besides an exchange's status and differences. */
 export function useRemarks(): (exchange: Exchange) => string[] {

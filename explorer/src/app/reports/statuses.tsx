@@ -13,10 +13,10 @@ import { csvFile, sheetOf } from "../csv/file";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
 import { useFilter } from "../filter";
+import type { Exchange, ExchangeStatus, Reconciliation } from "../generated/json";
 import { useGaps } from "./basis";
 import { ExchangeTable } from "./exchanges";
 import { LISTED_MAX, STATUSES } from "./report";
-import type { Exchange, ExchangeStatus, Reconciliation } from "./report";
 
 function listedOf({ exchanges }: Reconciliation, status: ExchangeStatus): Exchange[] {
   return exchanges.filter((exchange) => exchange.status === status);

@@ -9,10 +9,10 @@ import { useText } from "../../ui/preferences";
 import { localDate, utcDate } from "../../ui/time";
 import type { Scope } from "../findings/read";
 import { useFindingWords } from "../findings/words";
+import type { PairVolume, Reconciliation } from "../generated/json";
 import { Plot } from "../plot";
 import { readPeriod } from "../search/values";
 import { DataSetLinks } from "../sharing/inline";
-import type { PairVolume, Reconciliation } from "./report";
 
 const DAY_MS = 86_400_000;
 const PLOT_DAYS_MAX = 366;

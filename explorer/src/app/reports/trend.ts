@@ -1,6 +1,6 @@
 // Whether the pilot as a whole has improved between two periods.
 
-import type { Pilot } from "../findings/finding";
+import type { Pilot } from "../generated/json";
 
 /** A difference of fewer standard errors than this could well be chance. */
 const STANDARD_ERRORS_MIN = 2;

@@ -14,12 +14,12 @@ import { callLocal, notFoundIsEmpty } from "../data/api";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
 import { FilterButtons, useFilter } from "../filter";
+import type { Review, Reviewed } from "../generated/json";
 import { Loaded } from "../loaded";
 import { BasisNotice, useGaps, GapNotices } from "../reports/basis";
 import { Option, RouteForm } from "../search/inputs";
 import { parseDate, readValues } from "../search/values";
 import { MARKS } from "./review";
-import type { Grant, Review } from "./review";
 import { GrantTable } from "./table";
 
 const FILTERS = ["all", ...MARKS, "amended"] as const;
@@ -28,7 +28,7 @@ type Filter = (typeof FILTERS)[number];
 function GrantsCard({ review, params }: { review: Review; params: URLSearchParams }): JSX.Element {
   const [text, columns, gaps] = [useText(REVIEW_TEXT), useGrantColumns(), useGaps()];
   const [filter, choose] = useFilter(params, "mark", FILTERS);
-  const withMark = (mark: Filter): Grant[] =>
+  const withMark = (mark: Filter): Reviewed[] =>
     review.grants.filter(({ marks, terms }) =>
       mark === "amended" ? terms.amended : mark === "all" || marks.includes(mark),
     );

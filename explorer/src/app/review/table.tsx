@@ -11,16 +11,16 @@ import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { localDate } from "../../ui/time";
+import type { Reviewed } from "../generated/json";
 import { SIDES } from "../reports/report";
 import type { Side } from "../reports/report";
 import { targetHref } from "../route";
-import type { Grant } from "./review";
 
 function Day({ ms }: { ms: number }): JSX.Element {
   return <span class="time">{localDate(ms)}</span>;
 }
 
-function State({ grant: { leaf, state, marks } }: { grant: Grant }): JSX.Element {
+function State({ grant: { leaf, state, marks } }: { grant: Reviewed }): JSX.Element {
   const [text, record] = [useText(REVIEW_TEXT), useText(RECORD_TEXT)];
   return (
     <div class="lines">
@@ -33,7 +33,7 @@ function State({ grant: { leaf, state, marks } }: { grant: Grant }): JSX.Element
   );
 }
 
-function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { grant: Grant }): JSX.Element {
+function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { grant: Reviewed }): JSX.Element {
   const [text, common, { field }] = [useText(REVIEW_TEXT), useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
   const list = (name: string, values: readonly string[]): JSX.Element | false =>
     values.length > 0 && (
@@ -75,9 +75,9 @@ function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { gran
   );
 }
 
-export function GrantTable({ grants }: { grants: readonly Grant[] }): JSX.Element {
+export function GrantTable({ grants }: { grants: readonly Reviewed[] }): JSX.Element {
   const [text, { field }] = [useText(REVIEW_TEXT), useText(SCHEMA_TEXT)];
-  const bySide = (value: (grant: Grant, side: Side) => JSX.Element | string) => (grant: Grant) => (
+  const bySide = (value: (grant: Reviewed, side: Side) => JSX.Element | string) => (grant: Reviewed) => (
     <Facts>
       {SIDES.map((side) => (
         <Fact key={side} name={field(side)}>
@@ -86,11 +86,11 @@ export function GrantTable({ grants }: { grants: readonly Grant[] }): JSX.Elemen
       ))}
     </Facts>
   );
-  const rows = (grant: Grant, side: Side): string => {
+  const rows = (grant: Reviewed, side: Side): string => {
     const [used, quota] = [grant[side].rows, grant.terms.quota_rows];
     return used === null ? text.notCounted : text.used(used, quota);
   };
-  const lastUse = (grant: Grant, side: Side): JSX.Element | string => {
+  const lastUse = (grant: Reviewed, side: Side): JSX.Element | string => {
     const use = grant[side].last_use;
     return use ? (
       <a href={targetHref("record", String(use.leaf))}>
@@ -100,7 +100,7 @@ export function GrantTable({ grants }: { grants: readonly Grant[] }): JSX.Elemen
       text.noUse
     );
   };
-  const columns: Column<Grant>[] = [
+  const columns: Column<Reviewed>[] = [
     { name: field("authorisation"), cell: (grant) => <State grant={grant} /> },
     { name: text.terms, cell: (grant) => <TermsInForce grant={grant} />, isWide: true },
     {

@@ -2,16 +2,11 @@
 
 import { callLocal, notFoundIsEmpty } from "../data/api";
 import type { BureauEntry } from "../data/bureaus";
+import type { BureauNames } from "../generated/json";
 import { SIDES } from "../reports/report";
 import type { Side } from "../reports/report";
 import { wholeBureau } from "./question";
 import { InputError, readPeriod, StartRequiredError } from "./values";
-
-interface BureauNames {
-  readonly names: readonly string[];
-  /** Only for a list with a prefix: the names are complete up to this size. */
-  readonly tree_size: number | null;
-}
 
 export interface PartyLists {
   readonly names: Readonly<Record<Side, string[]>>;

@@ -9,8 +9,9 @@ import { grouped } from "../../text/table";
 import { Days, Joined, Named, Quoted } from "../../ui/inline";
 import { Fact } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
+import type { Item, Terms } from "../generated/json";
 import { DataSetLinks, Texts } from "./inline";
-import type { Description, Item, Terms, Use, Wish } from "./things";
+import type { Description, Use, Wish } from "./things";
 
 function TextFact({ name, text }: { name: string; text: string }): JSX.Element | null {
   if (!text) return null;

@@ -7,8 +7,8 @@ import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Paged } from "../../ui/table";
 import { dayOrMinute } from "../../ui/time";
+import type { Event } from "../generated/json";
 import { targetHref } from "../route";
-import type { Event } from "./things";
 
 /** Who did what, from when, and why. */
 export function EventLine({ event }: { event: Event }): JSX.Element {

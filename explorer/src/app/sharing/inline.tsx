@@ -9,8 +9,9 @@ import { Joined, Named, Quoted, SurroundingsContext } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Notice, Status } from "../../ui/status";
 import type { Tone } from "../../ui/status";
+import type { Application, Grant } from "../generated/json";
 import { thingHref } from "../route";
-import type { Application, Grant, Listed } from "./things";
+import type { Listed } from "./things";
 
 export const GRANT_TONES: Readonly<Record<Grant["state"], Tone>> = {
   "in force": "good",

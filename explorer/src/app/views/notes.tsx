@@ -13,10 +13,9 @@ import type { Leaf } from "../../verifier";
 import { summaryOf } from "../cases/case";
 import { Remark } from "../cases/remark";
 import { CaseLine, useCaseWords } from "../cases/words";
-import type { Finding } from "../findings/finding";
 import { FindingLine } from "../findings/words";
+import type { Finding, View } from "../generated/json";
 import { currentReplies } from "./view";
-import type { View } from "./view";
 import { ViewsContext } from "./viewed";
 
 /** What a view says besides its findings and corrections. */

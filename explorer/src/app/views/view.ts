@@ -2,43 +2,11 @@
 
 import { correctionsOf } from "../../verifier";
 import type { Corrections, Leaf } from "../../verifier";
-import type { Case, Reply } from "../cases/case";
 import { callLocal } from "../data/api";
-import type { Finding } from "../findings/finding";
+import type { Reply, View, ViewList } from "../generated/json";
 
 /** The most leaves of one call. */
 const LEAVES_MAX = 1000;
-
-/** Whether the submitter owns the name for which its record speaks. */
-export type Voice = "own" | "unattributed" | "third_party";
-
-export interface View {
-  readonly leaf: number;
-  /** `null` if the record is withheld, or the ledger wrote it. */
-  readonly voice: Voice | null;
-  /** The name for which the record speaks, and that name's owner. */
-  readonly name: string | null;
-  readonly owner: number | null;
-  readonly corrections: readonly { leaf: number; field: string; value: string; reason?: string }[];
-  /** `null` unless a correction was rechecked. */
-  readonly rechecked_flags: readonly string[] | null;
-  readonly findings: readonly Finding[];
-  /** Oldest first. The view of a case's own leaf has that case. */
-  readonly replies: readonly Reply[];
-  readonly cases: readonly Case[];
-  readonly remarks: readonly (
-    | "not_rechecked"
-    | "not_understood"
-    | "not_recounted"
-    | "not_confirmed_by_recount"
-    | "unseen_correction"
-    | "decision_stands"
-    | "licence_not_rechecked"
-    | "cleared_by_issuer"
-    | "covered_by_another_grant"
-    | "covered_by_provider"
-  )[];
-}
 
 export type Views = ReadonlyMap<bigint, View>;
 
@@ -53,7 +21,7 @@ export async function readViews(
       leaves: leaves.slice(start, start + LEAVES_MAX).map(({ index }) => Number(index)),
       unproven,
     };
-    const { views } = await callLocal<{ views: View[] }>("views", request, signal);
+    const { views } = await callLocal<ViewList>("views", request, signal);
     for (const view of views) all.set(BigInt(view.leaf), view);
   }
   return all;

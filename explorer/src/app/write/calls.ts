@@ -7,49 +7,20 @@ import type { Leaf } from "../../verifier";
 import { callLocal } from "../data/api";
 import { FETCHED_RECEIPT_STEPS, notAsked } from "../data/ledger";
 import type { Ledger } from "../data/ledger";
+import type { Confirmed, SentPrepared } from "../generated/json";
 import { requestOf } from "./task";
 import type { Draft, Task } from "./task";
 
 /** The dialog cannot be closed during a confirmation, so that must end even if no response comes. */
 const CONFIRM_TIMEOUT_MS = 150_000;
 
-export interface Prepared {
-  readonly id: string;
+export interface Prepared extends Omit<SentPrepared, "records"> {
   readonly records: readonly { readonly bytes: Uint8Array; readonly record: LedgerRecord }[];
-  /** How many findings, records or grants it is about. */
-  readonly covers: number;
-  readonly readers: "record" | "case" | "grant" | "parties" | "catalogue";
-  readonly notes: readonly {
-    readonly code:
-      | "still_accepted"
-      | "own_party"
-      | "retracts"
-      | "corrected"
-      | "uncovered"
-      | "answered"
-      | "case_closed"
-      | "case_answered"
-      | "left_out";
-    readonly leaves: readonly number[];
-  }[];
-  /** One whose code is `unworded` has only its English text. */
-  readonly warnings: readonly {
-    readonly code:
-      | "backdated"
-      | "expired"
-      | "parallel"
-      | "still_waits"
-      | "ends_sharing"
-      | "unlisted_applicant"
-      | "unworded";
-    readonly leaves: readonly number[];
-    readonly text: string;
-  }[];
 }
 
 /** Has the console build the records. This never records anything. */
 export async function prepare(task: Task, draft: Draft): Promise<Prepared> {
-  const prepared = await callLocal<Omit<Prepared, "records"> & { records: string[] }>(
+  const prepared = await callLocal<SentPrepared>(
     `prepare/${task.target.route}`,
     requestOf(task, draft),
     new AbortController().signal,
@@ -61,9 +32,9 @@ export async function prepare(task: Task, draft: Draft): Promise<Prepared> {
 }
 
 /** Returns a leaf for each record. Repeating it gives the same leaves. */
-export async function confirm({ id }: Prepared): Promise<number[]> {
+export async function confirm({ id }: Prepared): Promise<readonly number[]> {
   const signal = AbortSignal.timeout(CONFIRM_TIMEOUT_MS);
-  return (await callLocal<{ leaves: number[] }>("confirm", { id }, signal)).leaves;
+  return (await callLocal<Confirmed>("confirm", { id }, signal)).leaves;
 }
 
 /** Verifies each leaf's receipt, and that its record has exactly the bytes that were reviewed. */

@@ -17,7 +17,7 @@ import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { dayOrMinute } from "../../ui/time";
 import { caseIn, replyIn } from "../../verifier";
-import type { Item } from "../sharing/things";
+import type { Item } from "../generated/json";
 import { DraftEntry, DraftTerms, DraftWish } from "./draft-terms";
 
 function Reasons({ text }: { text: string }): JSX.Element {

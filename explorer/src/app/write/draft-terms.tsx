@@ -13,9 +13,9 @@ import { SCHEMA_TEXT } from "../../text/schema";
 import { Quoted } from "../../ui/inline";
 import { Fact } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
+import type { Item, Period } from "../generated/json";
 import { DescriptionFacts, TermsFacts, WishFacts } from "../sharing/facts";
 import { SHARE_CLASSES } from "../sharing/things";
-import type { Item, Period } from "../sharing/things";
 
 function periodOf(stated: StatedPeriod | undefined): Period {
   return { from_ms: Number(stated?.fromMs ?? 0), to_ms: Number(stated?.toMs ?? 0) };

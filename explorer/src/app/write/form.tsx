@@ -11,7 +11,7 @@ import { localDate, zoneAt } from "../../ui/time";
 import { namedRecords } from "../console/refusal";
 import { useDirectory } from "../data/directory";
 import { FINDING_TYPES } from "../findings/finding";
-import type { FindingType } from "../findings/finding";
+import type { FindingType } from "../generated/json";
 import { parseBureau } from "../search/bureau-choice";
 import { CertificateField } from "./certificate-field";
 import { EntryFields } from "./entry-fields";

@@ -2,9 +2,8 @@
 
 import type { ComponentChildren } from "preact";
 
-import type { Closing } from "../cases/case";
-import type { FindingType } from "../findings/finding";
-import type { Description, Item } from "../sharing/things";
+import type { Closing, FindingType, Item } from "../generated/json";
+import type { Description } from "../sharing/things";
 import { dayMs, entryRequest, refuse, termsRequest } from "./values";
 import type { TypedEntry, TypedTerms } from "./values";
 

@@ -6,7 +6,7 @@ import { FORM_TEXT } from "../../text/forms";
 import { SCHEMA_TEXT } from "../../text/schema";
 import { Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
-import type { Item } from "../sharing/things";
+import type { Item } from "../generated/json";
 import { Checkbox, DayField, Options, TextField } from "./inputs";
 import { PartyField } from "./party-field";
 import type { Editing, Task } from "./task";

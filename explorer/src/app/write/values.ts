@@ -2,9 +2,10 @@
 
 import { localDate, startOfDay } from "../../ui/time";
 import { CallError } from "../data/api";
+import type { Item, Terms } from "../generated/json";
 import { parseDate } from "../search/values";
 import type { RefusalCode } from "../../text/refusals";
-import type { Description, Item, ShareClass, Terms, Use } from "../sharing/things";
+import type { Description, ShareClass, Use } from "../sharing/things";
 
 export interface TypedTerms {
   /** `null` stands for all items. */
