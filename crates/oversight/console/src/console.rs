@@ -84,10 +84,19 @@ impl Console {
     fn routes(api: Api, private_client: Client, login: Login) -> Result<Router, Error> {
         private_client.keep_to_own_bureau();
 
-        let (bureau, pages) = (own_bureau(&api)?, api.clone().routes()?);
-        let (limits, drafts, exports) = (Limits::default(), Mutex::default(), Arc::new(Semaphore::new(1)));
-        let room = Room::of_console();
-        let console = Arc::new(Self { api, private_client, bureau, login, limits, room, drafts, exports });
+        let bureau = own_bureau(&api)?;
+        let pages = api.clone().routes()?;
+        let console = Arc::new(Self {
+            api,
+            private_client,
+            bureau,
+            login,
+            limits: Limits::default(),
+            room: Room::of_console(),
+            drafts: Mutex::default(),
+            exports: Arc::new(Semaphore::new(1)),
+        });
+
         let writes = Router::new()
             .merge(route::<follow_up::Reply>())
             .merge(route::<follow_up::ReplyAll>())
@@ -130,7 +139,9 @@ pub(crate) fn demo(api: Api, private_client: Client, subject_keys: Option<PathBu
         );
         return Err(UsageError(what).into());
     }
-    let (mut keys, year) = (TagKeys::new(&trust.origin, trust.suite, own_bureau(&api)?), Year::of(now()));
+
+    let mut keys = TagKeys::new(&trust.origin, trust.suite, own_bureau(&api)?);
+    let year = Year::of(now());
     for year in year.into_iter().chain(year.and_then(Year::next)) {
         keys.add(year, TagKey::new(random()?));
     }
@@ -158,6 +169,7 @@ impl Server {
         if year.next().is_none_or(|next| keys.key(next).is_err()) {
             tracing::warn!("there is no key for next year: add it with `muniment tag keys`");
         }
+
         let routes = Console::routes(api, private_client, Login::Proxy(file.to_owned()))?
             .layer(map_response(headers::add));
         Ok(Self { listener: socket::bind(&settings.socket)?, routes })

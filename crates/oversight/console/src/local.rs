@@ -87,9 +87,11 @@ impl Guard {
                 "wrong host: open the address that muniment explore printed\n",
             ));
         };
+
         if value("origin").is_some_and(|origin| origin != format!("http://{host}").as_bytes()) {
             return Err((StatusCode::FORBIDDEN, "wrong origin: other pages may not use the explorer\n"));
         }
+
         if path.starts_with("/api/") && Suite::Blake3.hash(&[value(TOKEN).unwrap_or_default()]) != self.token
         {
             return Err((

@@ -173,13 +173,15 @@ pub(crate) async fn views(State(api): Shared, body: Bytes) -> Result<Response, F
     if leaves.len() > VIEWS_MAX {
         return Err(invalid(format_args!("it has over {VIEWS_MAX} leaves")).into());
     }
+
     let records: Vec<_> = stream::iter(leaves)
         .map(|leaf| ledger.get(LeafIndex(leaf)))
         .buffered(32)
         .boxed()
         .try_collect()
         .await?;
-    let since = records.iter().map(|it| it.stub.accepted_at).min().unwrap_or_else(now);
+
+    let since = records.iter().map(|record| record.stub.accepted_at).min().unwrap_or_else(now);
     let mut evaluator = Evaluator::open(&ledger, since).await?;
     let views = evaluator.views(&records).await?;
     respond_sorted(&ViewsJson { views: views.iter().map(|view| view.json(&evaluator.bureaus)).collect() })
@@ -191,12 +193,14 @@ pub(crate) async fn bureau_names(State(api): Shared, body: Bytes) -> Result<Resp
     let side = Side::from_str_name(&format!("SIDE_{}", request.side.to_uppercase()));
     let wanted =
         request.bureau.map(BureauNumber).zip(side).ok_or_else(|| invalid("it needs a bureau and a side"))?;
+
     let period = Some(Period { from_ms: request.period()?.start.0, to_ms: request.until_ms.unwrap_or(0) });
     let within = Question {
         occurred: period.filter(|_| !request.accepted),
         accepted: period.filter(|_| request.accepted),
         ..Question::default()
     };
+
     let parties = Parties::read(&api.client, ledger.freshness).await?;
     respond(&BureauNames::read(&ledger, &parties, wanted, &within).await?)
 }

@@ -85,27 +85,28 @@ impl Evaluator<'_> {
     /// The upheld cases whose closings a case's closing replaces, as far as their records are the same.
     pub fn reviewed_by(&self, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
         let review = self.case(leaf).ok();
-        self.cases().filter(move |it| review.is_some_and(|review| review.reviews(it))).map(|it| it.leaf)
+        self.cases()
+            .filter(move |case| review.is_some_and(|review| review.reviews(case)))
+            .map(|case| case.leaf)
     }
 
     /// A bureau's replies that name a record or a case, or answer a record through its case.
     pub fn replies_by(&self, bureau: BureauNumber, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
-        self.context
-            .follow_up
-            .replies_to(leaf)
-            .iter()
-            .filter(move |it| it.bureau == bureau.0)
-            .map(|it| it.leaf)
+        let replies = self.context.follow_up.replies_to(leaf);
+        replies.iter().filter(move |reply| reply.bureau == bureau.0).map(|reply| reply.leaf)
     }
 
     /// Some cases. A closing is in doubt if its supervisor is a party to any of the records.
     pub async fn judged_cases(&mut self, is_wanted: impl Fn(&Case) -> bool) -> Result<Vec<Case>> {
-        let cases: Vec<Case> = self.cases().filter(|it| is_wanted(it)).cloned().collect();
-        let closed = cases.iter().filter(|it| it.closing.is_some()).flat_map(|it| it.leaves.iter().copied());
+        let cases: Vec<Case> = self.cases().filter(|case| is_wanted(case)).cloned().collect();
+        let closed =
+            cases.iter().filter(|case| case.closing.is_some()).flat_map(|case| case.leaves.iter().copied());
         let records = self.get_all(closed.collect::<Vec<_>>()).await?;
         self.read_cited(&records).await?;
-        let record =
-            |leaf: &LeafIndex| records.binary_search_by_key(leaf, |it| it.leaf).ok().map(|at| &records[at]);
+
+        let record = |leaf: &LeafIndex| {
+            records.binary_search_by_key(leaf, |found| found.leaf).ok().map(|at| &records[at])
+        };
         let judge = |case: Case| {
             let records: Vec<&LedgerRecord> = case.leaves.iter().filter_map(record).collect();
             records.into_iter().fold(case, |case, found| self.context.judged_case(case, found))
@@ -116,13 +117,9 @@ impl Evaluator<'_> {
     /// The findings in a case's records that concern the accused.
     pub async fn findings_of_case(&mut self, case: &Case) -> Result<Vec<Finding>, RequestError> {
         let records = self.records_of_case(case.leaf).await?;
-        let found = Findings::of_records(
-            self,
-            &records,
-            &Selection { bureau: case.accused(), ..Selection::default() },
-        )
-        .await?;
-        Ok(found.into_iter().map(|it| it.finding).collect())
+        let selection = Selection { bureau: case.accused(), ..Selection::default() };
+        let found = Findings::of_records(self, &records, &selection).await?;
+        Ok(found.into_iter().map(|entry| entry.finding).collect())
     }
 
     /// The record that opens a case, and whether its closing would decide nothing, because the caller is a party.
@@ -139,25 +136,32 @@ impl Evaluator<'_> {
             let what = format!("a case has at most {REPEATED_MAX} records: open several");
             return Err(Refusal::new(RefusalCode::TooManyRecords, &[], what).into());
         }
+
         // Otherwise the record would be a private case, which the accused cannot read.
         if CaseGround::parse(&ground.to_string()).is_none() {
             let what = "the deadline is after the year 9999 in UTC: give an earlier one".to_owned();
             return Err(Refusal::new(RefusalCode::PastDeadline, &[], what).into());
         }
-        let (records, accused) = (self.get_all(leaves.iter().copied()).await?, ground.bureau.0);
+
+        let records = self.get_all(leaves.iter().copied()).await?;
         self.read_cited(&records).await?;
-        let is_concerned =
-            |it: &LedgerRecord| self.context.is_named(accused, it) || self.context.may_read(accused, it);
-        if let Some(other) = records.iter().find(|it| !is_concerned(it)) {
-            let (leaf, name) = (other.leaf, self.bureaus.label(accused));
+
+        let accused = ground.bureau.0;
+        let is_concerned = |found: &LedgerRecord| {
+            self.context.is_named(accused, found) || self.context.may_read(accused, found)
+        };
+        if let Some(other) = records.iter().find(|found| !is_concerned(found)) {
+            let leaf = other.leaf;
+            let name = self.bureaus.label(accused);
             let what = format!(
                 "leaf {leaf} is no record of {name}, and names none of its parties: check the leaf and --against"
             );
             return Err(Refusal::new(RefusalCode::NotConcerned, &[leaf], what).into());
         }
-        let caller = self.source.caller().map_or(0, |it| it.0);
+
+        let caller = self.source.caller().map_or(0, |caller| caller.0);
         let is_party = caller == accused || records.iter().any(|found| self.context.is_party(caller, found));
-        let body = Some(ground.about(records.iter().map(|it| it.leaf.0).collect()));
+        let body = Some(ground.about(records.iter().map(|found| found.leaf.0).collect()));
         Ok((Record { body, ..Record::default() }, is_party))
     }
 
@@ -177,6 +181,7 @@ impl Evaluator<'_> {
             let what = format!("case {leaf} is closed already, {closing}. To decide again, open a new one");
             return Err(Refusal::new(RefusalCode::Closed, &[leaf], what).into());
         }
+
         let (references, uncovered) = match case.accused().filter(|_| outcome == v1::Result::Upheld) {
             Some(accused) => {
                 let records = self.records_of_case(leaf).await?;
@@ -188,8 +193,9 @@ impl Evaluator<'_> {
             }
             None => Default::default(),
         };
+
         let closed = CaseClosed { case: Some(Leaf { index: leaf.0 }), result: outcome.into(), finding };
-        let references = references.into_iter().map(|it| it.0).collect();
+        let references = references.into_iter().map(|correction| correction.0).collect();
         Ok((Record { references, body: Some(Body::CaseClosed(closed)), ..Record::default() }, uncovered))
     }
 
@@ -202,28 +208,33 @@ impl Evaluator<'_> {
         accused: BureauNumber,
         seen: Option<LeafIndex>,
     ) -> Result<(BTreeSet<LeafIndex>, Vec<LeafIndex>), Refusal> {
-        let (own, others): (Vec<_>, Vec<_>) = records.iter().partition(|it| it.stub.submitter == accused);
+        let (own, others): (Vec<_>, Vec<_>) =
+            records.iter().partition(|found| found.stub.submitter == accused);
         let is_unseen =
-            |found: &&LedgerRecord| self.corrected_by_other(found).is_some_and(|it| Some(it.1) > seen);
+            |found: &&LedgerRecord| self.corrected_by_other(found).is_some_and(|(_, last)| Some(last) > seen);
         if seen.is_none() || others.iter().any(is_unseen) {
-            check_seen(records.iter().filter_map(|it| self.corrected_by_other(it)), seen)?;
+            check_seen(records.iter().filter_map(|found| self.corrected_by_other(found)), seen)?;
         }
+
         let mut covered =
-            BTreeSet::from_iter(others.into_iter().flat_map(|it| self.context.open_corrections(it)));
+            BTreeSet::from_iter(others.into_iter().flat_map(|found| self.context.open_corrections(found)));
         if covered.len() > REPEATED_MAX {
             let what = format!(
                 "the claims have over {REPEATED_MAX} corrections, which no closing can cover: open a case about fewer"
             );
             return Err(Refusal::new(RefusalCode::TooManyCorrections, &[], what));
         }
+
         let mut uncovered = Vec::new();
         for found in own {
             let all = self.context.open_corrections(found);
-            let is_seen = |it: &&LeafIndex| Some(**it) <= seen || self.source.caller() == Some(accused);
+            let is_seen =
+                |correction: &&LeafIndex| Some(**correction) <= seen || self.source.caller() == Some(accused);
             if covered.len() + all.iter().filter(is_seen).count() <= REPEATED_MAX {
                 covered.extend(all.iter().filter(is_seen));
             }
-            uncovered.extend(all.iter().any(|it| !covered.contains(it)).then_some(found.leaf));
+            uncovered
+                .extend(all.iter().any(|correction| !covered.contains(correction)).then_some(found.leaf));
         }
         Ok((covered, uncovered))
     }

@@ -94,24 +94,26 @@ impl Usage {
         let mut search = Search::new(&mut evaluator, keys.bureau());
         let corrected = Box::pin(search.uses(tags)).await?;
         let not_covered = gaps(keys, &history.destroyed, &search);
+
         // A retry still has the values that were corrected in the first report, and so must not count.
         let reported = search
             .stated
             .values()
-            .filter(|it| corrected.contains_key(&it.leaf) || search.moved.contains(&it.leaf));
-        let first: BTreeSet<LeafIndex> = without_repeats(reported).iter().map(|it| it.leaf).collect();
-        let is_kept = |it: &&LedgerRecord| {
-            first.contains(&it.leaf)
-                || !it.stub.verdict.has(Flag::S04) && event(it) != event(&search.stated[&it.leaf])
+            .filter(|found| corrected.contains_key(&found.leaf) || search.moved.contains(&found.leaf));
+        let first: BTreeSet<LeafIndex> = without_repeats(reported).iter().map(|found| found.leaf).collect();
+        let is_kept = |found: &&LedgerRecord| {
+            let is_other_event = || event(found) != event(&search.stated[&found.leaf]);
+            first.contains(&found.leaf) || !found.stub.verdict.has(Flag::S04) && is_other_event()
         };
         let corrected = without_repeats(corrected.values().filter(is_kept));
-        let stated: Vec<_> = corrected.iter().map(|it| search.stated[&it.leaf].clone()).collect();
+
+        let stated: Vec<_> = corrected.iter().map(|found| search.stated[&found.leaf].clone()).collect();
         let views = evaluator.views(&stated).await?;
         let uses = stated.into_iter().zip(corrected).zip(views).filter_map(|((record, corrected), view)| {
             Some(Use { stated: Values::of(&record)?, current: Values::of(corrected)?, record, view })
         });
         let mut uses: Vec<Use> = uses.collect();
-        uses.sort_by_key(|it| it.current.from_ms);
+        uses.sort_by_key(|used| used.current.from_ms);
 
         let may_be_decided = |used: &Use| {
             evaluator.context.follow_up.last_withheld_closing > Some(used.record.leaf)
@@ -171,30 +173,42 @@ fn gaps(
 /// Contents are compared, not flag S04: the ledger forgets old reports, and the first may be confidential.
 fn without_repeats<'a>(records: impl Iterator<Item = &'a LedgerRecord> + Clone) -> Vec<&'a LedgerRecord> {
     let access = |found: &'a LedgerRecord| match body(found)? {
-        Body::AccessExecuted(it) => Some(it),
+        Body::AccessExecuted(access) => Some(access),
         _ => None,
     };
     let exchange = |found| {
-        access(found)
-            .map(|it| (&it.exchange, &it.provider, &it.consumer, &it.data_set, &it.purpose, it.outcome))
+        access(found).map(|access| {
+            (
+                &access.exchange,
+                &access.provider,
+                &access.consumer,
+                &access.data_set,
+                &access.purpose,
+                access.outcome,
+            )
+        })
     };
+
     let mut provided: BTreeMap<_, Vec<u64>> = BTreeMap::new();
-    for found in records.clone().filter(|found| access(found).is_some_and(|it| it.side() == Side::Provider)) {
+    for found in
+        records.clone().filter(|found| access(found).is_some_and(|access| access.side() == Side::Provider))
+    {
         provided.entry(exchange(found)).or_default().push(start_ms(found));
     }
+
     let mut seen = HashSet::new();
     let is_first = |found: &&'a LedgerRecord| {
-        let Some(it) = access(found) else { return true };
+        let Some(stated) = access(found) else { return true };
         let is_near = |time: &u64| time.abs_diff(start_ms(found)) <= SIDES_APART_MS;
         let is_provided = provided.get(&exchange(found)).is_some_and(|times| times.iter().any(is_near));
-        !(it.side() == Side::Consumer && is_provided) && seen.insert(content(found))
+        !(stated.side() == Side::Consumer && is_provided) && seen.insert(content(found))
     };
     records.filter(is_first).collect()
 }
 
 /// What tells one access from another.
 fn event(found: &LedgerRecord) -> (Option<&str>, u64) {
-    (found.record.as_ref().and_then(Statement::of).map(|it| it.exchange), start_ms(found))
+    (found.record.as_ref().and_then(Statement::of).map(|statement| statement.exchange), start_ms(found))
 }
 
 fn start_ms(found: &LedgerRecord) -> u64 {
@@ -204,19 +218,24 @@ fn start_ms(found: &LedgerRecord) -> u64 {
 impl Values {
     fn of(found: &LedgerRecord) -> Option<Self> {
         let (texts, purpose, outcome) = match body(found)? {
-            Body::AccessExecuted(it) => (
-                [&it.consumer, &it.provider, &it.data_set, &it.matter],
-                &*it.purpose,
-                it.outcome().as_str_name(),
+            Body::AccessExecuted(access) => (
+                [&access.consumer, &access.provider, &access.data_set, &access.matter],
+                &*access.purpose,
+                access.outcome().as_str_name(),
             ),
-            Body::LicenceUsed(it) => {
-                ([&it.relying, &it.issuer, &it.licence, &it.matter], "", it.mode().as_str_name())
+            Body::LicenceUsed(used) => {
+                ([&used.relying, &used.issuer, &used.licence, &used.matter], "", used.mode().as_str_name())
             }
             _ => return None,
         };
+
         let [used_by, source, what, matter] = texts.map(String::clone);
-        let outcome =
-            outcome.rsplit('_').next().filter(|it| *it != "UNSPECIFIED").unwrap_or_default().to_lowercase();
+        let outcome = outcome
+            .rsplit('_')
+            .next()
+            .filter(|word| *word != "UNSPECIFIED")
+            .unwrap_or_default()
+            .to_lowercase();
         Some(Self {
             from_ms: start_ms(found),
             used_by,

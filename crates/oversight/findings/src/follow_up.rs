@@ -77,14 +77,13 @@ impl FollowUp {
 
         match found.record.as_ref().and_then(|record| Some((record, record.body.as_ref()?))) {
             Some((record, Body::CaseOpened(opened))) => {
-                opened
-                    .leaves
-                    .iter()
-                    .for_each(|it| self.cases_about.entry(LeafIndex(*it)).or_default().push(found.leaf));
+                for leaf in &opened.leaves {
+                    self.cases_about.entry(LeafIndex(*leaf)).or_default().push(found.leaf);
+                }
                 self.cases.insert(found.leaf, Case::opened(found, record, opened, now));
             }
             Some((record, Body::CaseClosed(closed))) => {
-                if let Some(case) = closed.case.and_then(|it| self.cases.get_mut(&LeafIndex(it.index))) {
+                if let Some(case) = closed.case.and_then(|case| self.cases.get_mut(&LeafIndex(case.index))) {
                     case.close(found, record, closed, supervisors.has_role(found.stub.submitter, found.leaf));
                 }
             }
@@ -96,6 +95,7 @@ impl FollowUp {
         if reply.note.is_for_all {
             return self.unplaced.push(Arc::clone(reply));
         }
+
         let mut leaves: BTreeSet<LeafIndex> = reply.named().collect();
         for named in reply.named() {
             let Some(case) = self.cases.get_mut(&named) else { continue };
@@ -133,9 +133,9 @@ impl FollowUp {
         (since, since_at): (LeafIndex, UnixMillis),
     ) -> Option<&Arc<Reply>> {
         let all = self.for_all.get(&key)?;
-        all[all.partition_point(|it| it.leaf <= since)..]
+        all[all.partition_point(|reply| reply.leaf <= since)..]
             .iter()
-            .find(|it| leaf <= it.target && it.written_at >= since_at)
+            .find(|reply| leaf <= reply.target && reply.written_at >= since_at)
     }
 
     /// Whether any reply or case may be about a leaf.
@@ -151,7 +151,8 @@ impl FollowUp {
 
     /// The leaves that were accepted, or are in a case that was closed, at or after a time.
     pub(crate) fn decided_since(&self, since: UnixMillis) -> impl Iterator<Item = LeafIndex> {
-        let is_new = move |it: &Arc<Reply>| it.note.answer == Answer::Accept && it.accepted_at >= since;
+        let is_new =
+            move |reply: &Arc<Reply>| reply.note.answer == Answer::Accept && reply.accepted_at >= since;
         let accepted = self.replies.iter().filter(move |(_, all)| all.iter().any(is_new));
         accepted.map(|(leaf, _)| *leaf).chain(self.closed_since(since))
     }

@@ -90,7 +90,8 @@ impl<'a> Evaluator<'a> {
         since: UnixMillis,
         submitter: Option<BureauNumber>,
     ) -> Result<Self> {
-        let (now, submitters) = (source.now(), submitter.iter().map(|it| it.0).collect());
+        let now = source.now();
+        let submitters = submitter.iter().map(|bureau| bureau.0).collect();
         let question = Question { submitters, accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
         let (corrections, basis) = Corrections::scan(source, &question, None).await?;
         let Governed { owners, bureaus, supervisors, upgraded_at, .. } = match source.directory().await? {
@@ -174,7 +175,7 @@ impl<'a> Evaluator<'a> {
 
     /// Reads the grants that some records cite.
     pub(crate) async fn read_cited(&mut self, records: &[LedgerRecord]) -> Result<()> {
-        let grants = records.iter().filter_map(|it| cited(it.record.as_ref()?)).collect();
+        let grants = records.iter().filter_map(|found| cited(found.record.as_ref()?)).collect();
         self.supply(Needs { grants, ..Needs::default() }).await
     }
 
@@ -220,6 +221,7 @@ impl<'a> Evaluator<'a> {
     async fn supply(&mut self, needs: Needs) -> Result<()> {
         let Needs { grants, recounts, licences, catalogue, copied_since, late, reused_ids } = needs;
         Box::pin(self.read_reused_ids(reused_ids)).await?;
+
         if catalogue && self.context.catalogue_changes.is_empty() {
             let mut add = |found: &LedgerRecord| {
                 self.context.catalogue_changes.insert(found.stub.accepted_at);
@@ -228,11 +230,13 @@ impl<'a> Evaluator<'a> {
             let changes = of_kinds(&[Kind::CatalogueUpdated, Kind::CatalogueWithdrawn]);
             scan_until(self.source, changes, self.basis.end, &mut add).await?;
         }
+
         self.context.licences =
             Box::pin(licences.read(self.source, &self.context.owners.today, self.basis.end)).await?;
         let corrected_since = copied_since.into_iter().chain(self.context.licences.first_accepted()).min();
         self.read_corrections_since(corrected_since).await?;
         self.read_forgotten(&late).await?;
+
         if grants.is_empty() {
             return Ok(());
         }
@@ -240,17 +244,20 @@ impl<'a> Evaluator<'a> {
         if let Some(more) = self.context.grants.with_parallel() {
             self.context.grants = self.read_grants(more).await?;
         }
+
         let with_quota = |leaf: &LeafIndex| {
             let history = self.context.grants.known.get(leaf)?.as_ref()?;
             history.has_quota().then_some((*leaf, history.granted.stub))
         };
         let recounts: Vec<_> = recounts
             .iter()
-            .filter(|it| !self.context.recounts.contains_key(it))
+            .filter(|grant| !self.context.recounts.contains_key(grant))
             .filter_map(with_quota)
             .collect();
+
         // The grants may have corrections, and a recount needs those of all reports since.
-        let granted = self.context.grants.known.values().flatten().map(|it| it.granted.stub.accepted_at);
+        let granted =
+            self.context.grants.known.values().flatten().map(|history| history.granted.stub.accepted_at);
         self.read_corrections_since(granted.min()).await?;
         for (grant, stub) in recounts {
             if stub.rules < RulesVersion::FOLLOW_UP {
@@ -264,7 +271,9 @@ impl<'a> Evaluator<'a> {
     /// Reads the corrections again, if those since a time are not all known.
     pub(crate) async fn read_corrections_since(&mut self, since: Option<UnixMillis>) -> Result<()> {
         let accepted = since.and_then(from_day_of);
-        if accepted.is_some_and(|it| Some(it.from_ms) < self.corrections.accepted.map(|it| it.from_ms)) {
+        if accepted
+            .is_some_and(|wanted| Some(wanted.from_ms) < self.corrections.accepted.map(|known| known.from_ms))
+        {
             self.corrections.accepted = accepted;
             let (read, _) = Corrections::scan(self.source, &self.corrections, self.basis.end).await?;
             let earlier = std::mem::replace(&mut self.context.corrections, read);

@@ -63,8 +63,10 @@ impl Replying {
         selection: &Selection,
     ) -> Result<Vec<Draft>, RequestError> {
         let (cases, leaves): (Vec<LeafIndex>, Vec<_>) =
-            leaves.iter().partition(|it| evaluator.case(**it).is_ok());
-        let (mut drafts, records) = (Vec::new(), evaluator.get_all(leaves).await?);
+            leaves.iter().partition(|leaf| evaluator.case(**leaf).is_ok());
+        let records = evaluator.get_all(leaves).await?;
+
+        let mut drafts = Vec::new();
         for case in cases {
             drafts.extend(Box::pin(self.to_case(evaluator, case, selection)).await?);
         }
@@ -125,7 +127,7 @@ impl Replying {
     /// Another bureau could correct its record just before it is accepted.
     fn if_seen(&self, drafts: Vec<Draft>) -> Result<Vec<Draft>, RequestError> {
         if self.answer == Answer::Accept {
-            check_seen(drafts.iter().flat_map(|it| it.corrected.clone()), self.seen)?;
+            check_seen(drafts.iter().flat_map(|draft| draft.corrected.clone()), self.seen)?;
         }
         Ok(drafts)
     }
@@ -137,9 +139,10 @@ impl Replying {
         found: &BTreeMap<FindingType, Finding>,
         selection: &Selection,
     ) -> Result<(), Refusal> {
-        let (name, types) =
-            (evaluator.bureaus.label(self.bureau.0), Vec::from_iter(found.keys().map(|it| it.label())));
+        let name = evaluator.bureaus.label(self.bureau.0);
+        let types = Vec::from_iter(found.keys().map(|kind| kind.label()));
         let such = if selection.types.is_empty() && selection.claimant.is_none() { "" } else { "such " };
+
         match types.len() {
             0 => Err(Refusal::new(
                 RefusalCode::NoFinding,
@@ -169,7 +172,9 @@ impl Replying {
         selection: &Selection,
     ) -> Result<Vec<Draft>, RequestError> {
         let case = evaluator.case(leaf)?.clone();
-        let Some(kind) = case.ground.as_ref().filter(|it| it.bureau == self.bureau).map(|it| it.kind) else {
+        let Some(kind) =
+            case.ground.as_ref().filter(|ground| ground.bureau == self.bureau).map(|ground| ground.kind)
+        else {
             let name = evaluator.bureaus.label(self.bureau.0);
             let what = format!(
                 "case {leaf} is not against {name}, and only the accused can reply: see `muniment case list`"
@@ -185,13 +190,17 @@ impl Replying {
             );
             return Err(Refusal::new(RefusalCode::CaseAsWhole, &[leaf], what).into());
         }
-        let (mut references, mut accepted) = (BTreeSet::new(), Vec::new());
+
+        let mut references = BTreeSet::new();
+        let mut accepted = Vec::new();
         let mut corrected = BTreeMap::new();
         for found in evaluator.records_of_case(leaf).await? {
             corrected.extend(evaluator.corrected_by_other(&found));
             references.extend(self.references(evaluator, &found, kind, Some(leaf))?);
+
             let standing = self.acceptances(evaluator, &found, kind, None);
-            let is_other = standing.iter().any(|it| !it.is_replaced_by(found.leaf, &[], Some(leaf)));
+            let is_other =
+                standing.iter().any(|acceptance| !acceptance.is_replaced_by(found.leaf, &[], Some(leaf)));
             accepted.extend(Some(found.leaf).filter(|_| is_other && self.answer != Answer::Accept));
         }
 
@@ -210,9 +219,9 @@ impl Replying {
         if !self.retract {
             return Ok(vec![Draft { still_accepted: accepted, ..draft }]);
         }
-        Ok(std::iter::once(draft)
-            .chain(accepted.into_iter().map(|it| self.draft(kind, vec![it], BTreeSet::new())))
-            .collect())
+
+        let retractions = accepted.into_iter().map(|record| self.draft(kind, vec![record], BTreeSet::new()));
+        Ok(std::iter::once(draft).chain(retractions).collect())
     }
 
     /// The replies to the selected findings that arose in a period and have none. The evaluator must cover all
@@ -240,14 +249,19 @@ impl Replying {
                     Ok(())
                 },
             )?;
+
             // Only the whole inbox shows what else a reply for all would cover.
-            if *period == ALWAYS || !groups.values().any(|it| self.is_flood(it)) {
+            if *period == ALWAYS || !groups.values().any(|leaves| self.is_flood(leaves)) {
                 break (groups, others);
             }
             period = &ALWAYS;
         };
-        let firsts: Vec<(Group, LeafIndex)> =
-            groups.iter().chain(&others).filter_map(|(group, it)| Some((*group, *it.first()?))).collect();
+
+        let firsts: Vec<(Group, LeafIndex)> = groups
+            .iter()
+            .chain(&others)
+            .filter_map(|(group, leaves)| Some((*group, *leaves.first()?)))
+            .collect();
         let covers_no_other = |group: &Group, leaves: &BTreeSet<LeafIndex>| {
             let same = firsts.iter().filter(|(other, _)| (other.0, other.1) == (group.0, group.1));
             same.filter(|(_, first)| Some(first) <= leaves.last()).count() == 1
@@ -255,6 +269,7 @@ impl Replying {
         let floods: Vec<_> = groups
             .extract_if(.., |group, leaves| self.is_flood(leaves) && covers_no_other(group, leaves))
             .collect();
+
         let mut drafts = self.drafts(evaluator, groups).await?;
         for ((kind, ..), leaves) in floods {
             let body =
@@ -276,8 +291,6 @@ impl Replying {
 
     /// Replies that name each record, and the corrections that they need.
     async fn drafts(&self, evaluator: &Evaluator<'_>, groups: Groups) -> Result<Vec<Draft>, RequestError> {
-        let (mut drafts, mut corrected) = (Vec::new(), BTreeMap::new());
-
         // A reply has the readers of its first record, so it names only records with the same ones.
         let mut by_readers = BTreeMap::<_, Vec<LedgerRecord>>::new();
         for (group, leaves) in groups {
@@ -287,8 +300,11 @@ impl Replying {
             }
         }
 
+        let mut drafts = Vec::new();
+        let mut corrected = BTreeMap::new();
         for (((kind, ..), _), records) in by_readers {
-            let (mut named, mut references) = (Vec::new(), BTreeSet::new());
+            let mut named = Vec::new();
+            let mut references = BTreeSet::new();
             for found in records {
                 let needed = checked(
                     found.leaf,
@@ -301,14 +317,17 @@ impl Replying {
                         std::mem::take(&mut references),
                     ));
                 }
+
                 references.extend(needed.into_iter().chain(named.first().map(|_| found.leaf)));
                 named.push(found.leaf);
                 corrected.extend(evaluator.corrected_by_other(&found));
             }
             drafts.push(self.draft(kind, named, references));
         }
+
         for draft in &mut drafts {
-            draft.corrected = draft.leaves.iter().filter_map(|it| Some((*it, *corrected.get(it)?))).collect();
+            draft.corrected =
+                draft.leaves.iter().filter_map(|leaf| Some((*leaf, *corrected.get(leaf)?))).collect();
         }
         Ok(drafts)
     }
@@ -325,20 +344,23 @@ impl Replying {
         if self.answer == Answer::Accept {
             return Ok(evaluator.context.open_corrections(found));
         }
-        let (leaf, standing) = (found.leaf, self.acceptances(evaluator, found, kind, through));
+
+        let leaf = found.leaf;
+        let standing = self.acceptances(evaluator, found, kind, through);
         if self.retract || standing.is_empty() {
             return Ok(Vec::new());
         }
+
         let last = Vec::from_iter(evaluator.context.open_corrections(found).pop());
-        match standing.iter().find(|it| it.is_replaced_by(leaf, &last, through)) {
+        match standing.iter().find(|acceptance| acceptance.is_replaced_by(leaf, &last, through)) {
             None => Ok(last),
-            Some(it) => Err(Refusal::new(
+            Some(acceptance) => Err(Refusal::new(
                 RefusalCode::Accepted,
-                &[leaf, it.leaf],
+                &[leaf, acceptance.leaf],
                 format!(
                     "you accepted leaf {leaf} in leaf {}: add --retract to take that back, or accept it again with \
                  another --text",
-                    it.leaf
+                    acceptance.leaf
                 ),
             )),
         }
@@ -354,9 +376,9 @@ impl Replying {
     ) -> Vec<Decision> {
         let mut all =
             evaluator.context.follow_up.decisions(found.leaf, &evaluator.context.open_corrections(found));
-        all.retain(|it| {
-            (it.bureau, it.kind, it.is_retracted) == (self.bureau.0, kind, false)
-                && it.is_replaced_by(found.leaf, &[], through)
+        all.retain(|decision| {
+            (decision.bureau, decision.kind, decision.is_retracted) == (self.bureau.0, kind, false)
+                && decision.is_replaced_by(found.leaf, &[], through)
         });
         all
     }
@@ -366,8 +388,8 @@ impl Replying {
     }
 
     fn draft(&self, kind: FindingType, leaves: Vec<LeafIndex>, references: BTreeSet<LeafIndex>) -> Draft {
-        let (body, references) =
-            (Some(self.note(kind).about(leaves[0])), references.into_iter().map(|it| it.0).collect());
+        let body = Some(self.note(kind).about(leaves[0]));
+        let references = references.into_iter().map(|leaf| leaf.0).collect();
         Draft {
             kind,
             leaves,
@@ -414,6 +436,7 @@ pub(crate) fn check_seen(
 ) -> Result<(), Refusal> {
     let unseen: BTreeMap<_, _> = corrected.filter(|(_, last)| Some(*last) > seen).collect();
     let Some(last) = unseen.values().max() else { return Ok(()) };
+
     let named =
         Vec::from_iter(unseen.iter().map(|(leaf, last)| format!("leaf {leaf} was corrected by leaf {last}")));
     let what = format!(

@@ -76,11 +76,14 @@ pub trait Element {
 
 impl<K: Ord + Sync, M: Message + Default + Element> Serialize for Array<'_, K, M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (mut all, mut failure) = (serializer.serialize_seq(None)?, None);
+        let mut all = serializer.serialize_seq(None)?;
+
+        let mut failure = None;
         let read = self.0.borrow_mut().each::<Option<Error>>(|message| {
             failure = all.serialize_element(&message.json(self.1)).err();
             if failure.is_some() { Err(None) } else { Ok(()) }
         });
+
         // The serializer's own error says whether its output was closed.
         read.map_err(|error| {
             failure.unwrap_or_else(|| {

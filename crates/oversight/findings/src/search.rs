@@ -147,9 +147,9 @@ fn current_flags(view: &View) -> Verdict {
 
 /// Whether a correction's value, in any reading, is one that is searched for.
 fn mentions(correction: &Correction, values: &BTreeSet<&[u8]>, questions: &[Question]) -> bool {
-    let is_cited = |leaf| questions.iter().any(|it| it.authorisations.contains(&leaf));
+    let is_cited = |leaf| questions.iter().any(|question| question.authorisations.contains(&leaf));
     let is_listed = |item: &str| {
-        values.contains(item.as_bytes()) || digest(item).is_some_and(|it| values.contains(&it[..]))
+        values.contains(item.as_bytes()) || digest(item).is_some_and(|digest| values.contains(&digest[..]))
     };
     values.contains(spelled(correction.name(), &correction.value).as_bytes())
         || correction.name() == "authorisation" && correction.value.trim().parse().is_ok_and(is_cited)

@@ -175,23 +175,20 @@ impl View {
                 _ => Some(format!("{}; the name {} had no owner", states(), party.name)),
             }
         });
-        let rechecked = self.rechecked.map(|it| match flags(it).join(" ") {
+
+        let rechecked = self.rechecked.map(|verdict| match flags(verdict).join(" ") {
             codes if codes.is_empty() => "rechecked: no flag".to_owned(),
             codes => format!("rechecked: {codes}"),
         });
-        let mut findings: Vec<String> = self.findings.iter().map(|it| it.in_words(bureaus)).collect();
+        let mut findings: Vec<String> =
+            self.findings.iter().map(|finding| finding.in_words(bureaus)).collect();
         findings.dedup();
-        let remarks = self.remarks.iter().map(|it| it.in_words().to_owned());
-        let replies = self.replies.iter().map(|it| it.in_words(bureaus));
-        let cases = self.cases.iter().map(|it| it.in_words(bureaus));
-        voice
-            .into_iter()
-            .chain(rechecked)
-            .chain(findings)
-            .chain(remarks)
-            .chain(replies)
-            .chain(cases)
-            .collect()
+
+        let remarks = self.remarks.iter().map(|remark| remark.in_words().to_owned());
+        let replies = self.replies.iter().map(|reply| reply.in_words(bureaus));
+        let cases = self.cases.iter().map(|case| case.in_words(bureaus));
+        let own = voice.into_iter().chain(rechecked).chain(findings);
+        own.chain(remarks).chain(replies).chain(cases).collect()
     }
 
     /// The view as JSON.

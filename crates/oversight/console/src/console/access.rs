@@ -90,7 +90,7 @@ impl Staff {
 /// A header's value, unless the request has several.
 fn only<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     let mut values = headers.get_all(name).iter();
-    values.next().filter(|_| values.next().is_none()).and_then(|it| str::from_utf8(it.as_bytes()).ok())
+    values.next().filter(|_| values.next().is_none()).and_then(|value| str::from_utf8(value.as_bytes()).ok())
 }
 
 fn wrong(what: impl Into<String>) -> Failure {
@@ -136,6 +136,7 @@ fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<Staff, Fail
     if only(headers, OWN_PAGE).is_none() {
         return Err(wrong(format!("the header {OWN_PAGE} is missing: load the page again")));
     }
+
     let roles = settings.staff.remove(subject).unwrap_or_default();
     if roles.is_empty() {
         let mut failure =
@@ -149,16 +150,18 @@ fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<Staff, Fail
 /// Refuses a request or passes it on, and logs what fails.
 pub(super) async fn admit(State(console): Shared, request: Request, next: Next) -> Response {
     let subject = match console.login {
-        Login::Proxy(_) => only(request.headers(), USER).filter(|it| is_subject(it)),
+        Login::Proxy(_) => only(request.headers(), USER).filter(|user| is_subject(user)),
         Login::Demo { .. } => Some(DEMO),
     };
     let Some(subject) = subject.map(str::to_owned) else {
         tracing::warn!("refused a request without exactly one {USER}: check the proxy's settings");
         return wrong("the proxy must name exactly one person in X-Forwarded-User").into_response();
     };
+
     // The pages are the same for everybody, and tell an unlisted person what to do.
     let Some(route) = request.uri().path().strip_prefix("/api/") else { return next.run(request).await };
-    let route = LOGGED.into_iter().find(|it| *it == route).unwrap_or("another");
+    let route = LOGGED.into_iter().find(|known| *known == route).unwrap_or("another");
+
     let response = call(&console, &subject, request, next).await.unwrap_or_else(Failure::into_response);
     if let Some(Failure(problem)) = response.extensions().get() {
         log(&console, &subject, route, problem);

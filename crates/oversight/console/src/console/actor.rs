@@ -83,23 +83,26 @@ impl std::str::FromStr for Trace {
 pub async fn who(api: &Api, settings: &Settings, trace: Trace) -> Result<Option<String>, Error> {
     let keys = keys(api, settings)?;
     let (tag, years) = match trace {
-        Trace::Tag(tag) => (tag.to_vec(), Vec::from_iter(keys.years().filter(|it| keys.keys(*it).is_ok()))),
+        Trace::Tag(tag) => {
+            (tag.to_vec(), Vec::from_iter(keys.years().filter(|year| keys.keys(*year).is_ok())))
+        }
         Trace::Leaf(leaf) => {
             let found = api.ledger(false).get(leaf).await?;
+
             // Another bureau can copy a tag into a record of its own.
+            let is_own = found.stub.submitter == keys.bureau();
             let actor =
-                found.record.and_then(|it| it.actor).filter(|_| found.stub.submitter == keys.bureau());
+                found.record.and_then(|record| record.actor).filter(|actor| is_own && actor.system == SYSTEM);
+
             let other = || UsageError(format!("leaf {leaf} was not written by this bureau's console"));
-            (
-                actor.filter(|it| it.system == SYSTEM).ok_or_else(other)?.tag,
-                Vec::from_iter(Year::of(found.stub.occurred_at)),
-            )
+            (actor.ok_or_else(other)?.tag, Vec::from_iter(Year::of(found.stub.occurred_at)))
         }
     };
+
     for subject in settings.staff.keys() {
         for year in &years {
-            if keys.tags_in(&person(subject)?, *year).map_err(Error::of_keys)?.iter().any(|it| it[..] == tag)
-            {
+            let tags = keys.tags_in(&person(subject)?, *year).map_err(Error::of_keys)?;
+            if tags.iter().any(|known| known[..] == tag) {
                 return Ok(Some(subject.clone()));
             }
         }

@@ -42,6 +42,7 @@ pub(super) async fn confirm(
 ) -> Result<Response, Failure> {
     let Request { id } = serde_json::from_slice(&body).map_err(invalid)?;
     let write = console.drafts.lock().confirm(&id, &staff, Instant::now())?;
+
     // In a task of its own, a write is finished and logged even if the browser goes away.
     let written = tokio::spawn(record(console, write)).await;
     let leaves = written.map_err(|error| Failure::from(error).with_recorded(Recorded::Unknown))??;
@@ -54,18 +55,22 @@ async fn record(console: Arc<Console>, write: Arc<Write>) -> Result<Vec<u64>, Fa
         Outcome::Recorded(leaves) => return Ok(leaves.clone()),
         earlier => matches!(earlier, Outcome::Unknown),
     };
+
     if !was_unknown {
-        Box::pin(check_unchanged(&console, &write)).await.map_err(|it| it.with_recorded(Recorded::No))?;
+        Box::pin(check_unchanged(&console, &write))
+            .await
+            .map_err(|failure| failure.with_recorded(Recorded::No))?;
     }
+
     let result = Box::pin(submit(&console.api.client, &write, was_unknown)).await;
-    let (tag, route) = (console.logged(&write.subject), write.route);
+    let tag = console.logged(&write.subject);
     match &result {
         Ok(leaves) => {
-            tracing::info!(%tag, route, ?leaves, "recorded");
+            tracing::info!(%tag, route = write.route, ?leaves, "recorded");
             *outcome = Outcome::Recorded(leaves.clone());
         }
         Err(Failure(problem)) if problem.recorded != Some(Recorded::No) => {
-            tracing::warn!(%tag, route, leaves = ?problem.leaves, "not known to be recorded in full");
+            tracing::warn!(%tag, route = write.route, leaves = ?problem.leaves, "not known to be recorded in full");
             *outcome = Outcome::Unknown;
         }
         Err(_) => {}
@@ -83,13 +88,18 @@ async fn submit(client: &Client, write: &Write, was_unknown: bool) -> Result<Vec
             return Err(refusal(error).with_recorded(recorded));
         }
     };
-    let places = || results.iter().flatten().filter_map(|it: &Submitted| it.place);
-    for place in places().filter(|it| it.verdict != Verdict::NONE) {
+
+    let places = || results.iter().flatten().filter_map(|submitted: &Submitted| submitted.place);
+    for place in places().filter(|place| place.verdict != Verdict::NONE) {
         tracing::warn!(leaf = place.leaf.0, flags = %place.verdict, "a record is flagged: check this machine's clock");
     }
-    let leaves = Vec::from_iter(places().map(|it| it.leaf.0));
-    let is_certain = results.iter().all(|it| it.as_ref().map_or_else(wrote_nothing, |it| it.place.is_some()));
+
+    let leaves = Vec::from_iter(places().map(|place| place.leaf.0));
+    let is_certain = results
+        .iter()
+        .all(|result| result.as_ref().map_or_else(wrote_nothing, |submitted| submitted.place.is_some()));
     let Some(error) = results.into_iter().find_map(Result::err) else { return Ok(leaves) };
+
     let recorded = match (is_certain, leaves.is_empty()) {
         (false, _) => Recorded::Unknown,
         (true, true) => Recorded::No,
@@ -117,6 +127,7 @@ async fn look_up(client: &Client, write: &Write, error: Error) -> Result<Vec<u64
             Err(_) => return Err(Failure::from(error).with_recorded(Recorded::Unknown)),
         }
     }
+
     if leaves.len() == write.batch.digests.len() {
         return Ok(leaves);
     }

@@ -59,9 +59,10 @@ pub(super) struct Drafts(VecDeque<Draft>);
 
 impl Drafts {
     pub(super) fn add(&mut self, id: String, write: Write, now: Instant) {
-        self.0.retain(|it| now.duration_since(it.prepared_at) < KEPT_FOR);
-        let is_own = |it: &Draft| it.write.subject == write.subject;
-        if self.0.iter().filter(|it| is_own(it)).count() >= KEPT_MAX {
+        self.0.retain(|draft| now.duration_since(draft.prepared_at) < KEPT_FOR);
+
+        let is_own = |draft: &Draft| draft.write.subject == write.subject;
+        if self.0.iter().filter(|draft| is_own(draft)).count() >= KEPT_MAX {
             self.0.iter().position(is_own).and_then(|oldest| self.0.remove(oldest));
         }
         self.0.push_back(Draft { id, prepared_at: now, stage: Stage::Prepared, write: Arc::new(write) });
@@ -70,12 +71,13 @@ impl Drafts {
     /// The write to submit, or to submit again.
     pub(super) fn confirm(&mut self, id: &str, staff: &Staff, now: Instant) -> Result<Arc<Write>, Failure> {
         // Another person's ID gets the same response as none.
-        let draft = self.0.iter_mut().find(|it| it.write.subject == staff.subject && it.id == id);
+        let draft = self.0.iter_mut().find(|draft| draft.write.subject == staff.subject && draft.id == id);
         let draft = draft
             .ok_or_else(|| Failure::refused(Code::UnknownId, "the console knows no such write of yours"))?;
         staff.need(draft.write.role)?;
-        let (write, refused) =
-            (Arc::clone(&draft.write), |code, what| Failure::refused(code, what).with_recorded(Recorded::No));
+
+        let write = Arc::clone(&draft.write);
+        let refused = |code, what| Failure::refused(code, what).with_recorded(Recorded::No);
         match draft.stage {
             Stage::Confirmed => return Ok(write),
             Stage::Overtaken => {
@@ -86,7 +88,8 @@ impl Drafts {
             }
             Stage::Prepared => draft.stage = Stage::Confirmed,
         }
-        for other in self.0.iter_mut().filter(|it| it.stage == Stage::Prepared) {
+
+        for other in self.0.iter_mut().filter(|draft| draft.stage == Stage::Prepared) {
             if !other.write.about.is_disjoint(&write.about) {
                 other.stage = Stage::Overtaken;
             }

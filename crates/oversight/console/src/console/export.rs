@@ -64,11 +64,14 @@ pub(super) async fn export(
     if request.leaves.is_empty() == request.question.is_none() {
         return Err(invalid("give either leaves or a question").into());
     }
+
     let turn = Arc::clone(&console.exports).try_acquire_owned();
     let turn = turn.map_err(|_| {
         Failure::refused(Code::Busy, "another export is running: try again when it has ended")
     })?;
-    let (tag, (mut sender, result)) = (console.logged(&staff.subject), oneshot::channel());
+    let tag = console.logged(&staff.subject);
+
+    let (mut sender, result) = oneshot::channel();
     // An export writes files, so it gets a thread. It ends early if the browser goes away.
     tokio::task::spawn_blocking(move || {
         let exported = Handle::current().block_on(async {
@@ -78,15 +81,19 @@ pub(super) async fn export(
             }
         });
         drop(turn);
-        drop(exported.map(|it| sender.send(it)));
+        drop(exported.map(|exported| sender.send(exported)));
     });
+
     let late = || Failure::refused(Code::Timeout, "the export took too long: select fewer records");
     let Exported { file, not_stamped, warnings } =
         tokio::time::timeout(TIMEOUT, result).await.map_err(|_| late())???;
     let bytes = file.metadata()?.len();
     tracing::info!(%tag, bytes, "exported");
-    let shortened =
-        warnings.iter().take(WARNINGS_MAX).map(|it| String::from_iter(it.chars().take(WARNING_CHARS_MAX)));
+
+    let shortened = warnings
+        .iter()
+        .take(WARNINGS_MAX)
+        .map(|warning| String::from_iter(warning.chars().take(WARNING_CHARS_MAX)));
     let response = Response::builder()
         .header(header::CONTENT_TYPE, "application/zip")
         .header(header::CONTENT_LENGTH, bytes)
@@ -104,7 +111,10 @@ async fn next_chunk(file: File) -> io::Result<Option<(Vec<u8>, File)>> {
 }
 
 async fn write(console: &Console, request: &Request) -> Result<Exported, Failure> {
-    let (client, freshness, dir) = (&console.api.client, console.api.freshness, tempfile::tempdir()?);
+    let client = &console.api.client;
+    let freshness = console.api.freshness;
+    let dir = tempfile::tempdir()?;
+
     let leaves = Vec::from_iter(request.leaves.iter().copied().map(LeafIndex));
     let corrected;
     let wanted = match request.question.as_deref().map(question).transpose()? {
@@ -116,19 +126,21 @@ async fn write(console: &Console, request: &Request) -> Result<Exported, Failure
 
             let options =
                 QueryOptions { question: question.clone(), freshness, unproven: false, page_size: None };
-            let (answer, ledger) = (client.query(options).await?, console.api.ledger(false));
+            let answer = client.query(options).await?;
+
+            let ledger = console.api.ledger(false);
             let mut evaluator = Evaluator::open(&ledger, corrected_since(&question)).await?;
             corrected = evaluator.corrected_matches(&[question]).await?;
             Wanted::Answer(Box::new(answer), &corrected)
         }
         None => Wanted::Leaves(&leaves),
     };
-    let (target, stamps_by) =
-        (dir.path().join("package.zip"), request.stamps_by.map_or(console.bureau, BureauNumber));
+
+    let target = dir.path().join("package.zip");
     let options = Options {
         target: &target,
         freshness,
-        stamps_by,
+        stamps_by: request.stamps_by.map_or(console.bureau, BureauNumber),
         tokens: Tokens::Any,
         short_receipts: client.has_short_receipts(),
         progress: &|_| (),

@@ -22,12 +22,17 @@ const DEADLINE_MS_MAX: u64 = 253_402_300_799_000;
 const ANSWERS_SHOWN_MAX: usize = 10;
 
 fn finding_type(name: &str) -> Result<FindingType, Failure> {
-    Ok(FindingType::ALL.into_iter().find(|it| it.name() == name).ok_or_else(|| invalid("unknown type"))?)
+    Ok(FindingType::ALL
+        .into_iter()
+        .find(|kind| kind.name() == name)
+        .ok_or_else(|| invalid("unknown type"))?)
 }
 
 fn replying(console: &Console, answer: &str, text: &str, seen: Option<u64>) -> Result<Replying, Failure> {
-    let answer =
-        Answer::ALL.into_iter().find(|it| it.word() == answer).ok_or_else(|| invalid("unknown answer"))?;
+    let answer = Answer::ALL
+        .into_iter()
+        .find(|known| known.word() == answer)
+        .ok_or_else(|| invalid("unknown answer"))?;
     let text = words(text, answer != Answer::Accept)?;
     Ok(Replying { bureau: console.bureau, answer, text, retract: false, seen: seen.map(LeafIndex) })
 }
@@ -45,9 +50,11 @@ fn history(
     about: &BTreeSet<LeafIndex>,
 ) -> BTreeSet<LeafIndex> {
     let cases = || about.iter().filter_map(|leaf| evaluator.case(*leaf).ok());
-    let of_cases =
-        cases().flat_map(|it| [it.replies.first().map(|it| it.leaf), it.closing.as_ref().map(|it| it.leaf)]);
-    let accused = cases().filter(|it| it.accused() == Some(bureau)).flat_map(|it| &it.leaves);
+    let of_cases = cases().flat_map(|case| {
+        [case.replies.first().map(|reply| reply.leaf), case.closing.as_ref().map(|closing| closing.leaf)]
+    });
+
+    let accused = cases().filter(|case| case.accused() == Some(bureau)).flat_map(|case| &case.leaves);
     let own = about.iter().chain(accused).flat_map(|leaf| evaluator.replies_by(bureau, *leaf));
     own.chain(of_cases.flatten()).collect()
 }
@@ -64,17 +71,19 @@ pub(super) async fn check_unchanged(console: &Console, write: &Write) -> Result<
 }
 
 fn of_replies(evaluator: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
-    let about = drafts.iter().flat_map(|it| it.leaves.iter().copied()).collect();
-    let accepted = drafts.iter().flat_map(|it| it.still_accepted.iter().copied()).collect();
+    let about = drafts.iter().flat_map(|draft| draft.leaves.iter().copied()).collect();
+    let accepted = drafts.iter().flat_map(|draft| draft.still_accepted.iter().copied()).collect();
+
     // An acceptance is refused until the corrections are read. A denial must not be held up by them.
     let corrected = drafts
         .iter()
-        .flat_map(|it| it.corrected.keys().copied())
+        .flat_map(|draft| draft.corrected.keys().copied())
         .filter(|_| replying.answer != Answer::Accept);
     let notes = vec![(NoteCode::StillAccepted, accepted), (NoteCode::Corrected, corrected.collect())];
+
     let history = Some(history(evaluator, replying.bureau, &about));
     Plan {
-        records: drafts.into_iter().map(|it| it.record).collect(),
+        records: drafts.into_iter().map(|draft| draft.record).collect(),
         about,
         readers,
         notes,
@@ -102,13 +111,15 @@ impl Action for Reply {
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let replying = replying(console, &self.answer, &self.text, self.corrections_until)?;
-        let (replying, leaf) = (Replying { retract: self.retract, ..replying }, LeafIndex(self.leaf));
+        let replying = Replying { retract: self.retract, ..replying };
+        let leaf = LeafIndex(self.leaf);
         let types = Vec::from_iter(self.r#type.as_deref().map(finding_type).transpose()?);
         let selection = Selection { types, ..Selection::default() };
 
         let source = source(console).await?;
         let mut evaluator = source.evaluator().await?;
         let drafts = Box::pin(replying.to_leaves(&mut evaluator, &[leaf].into(), &selection)).await?;
+
         // Retractions of a case's records are replies to those records.
         let is_to_case = evaluator.case(leaf).is_ok() && drafts.len() == 1;
         let mut plan = of_replies(
@@ -117,8 +128,9 @@ impl Action for Reply {
             drafts,
             if is_to_case { Readers::Case } else { Readers::Record },
         );
+
         // The person's page may be older than these.
-        let closing = evaluator.case(leaf).ok().and_then(|it| Some(it.closing.as_ref()?.leaf));
+        let closing = evaluator.case(leaf).ok().and_then(|case| Some(case.closing.as_ref()?.leaf));
         plan.notes
             .push((NoteCode::Answered, Vec::from_iter(evaluator.replies_by(console.bureau, leaf).last())));
         plan.notes.push((NoteCode::CaseClosed, Vec::from_iter(closing)));
@@ -160,17 +172,20 @@ impl Action for ReplyAll {
                 "too many to accept at once: choose a shorter period",
             ));
         }
-        let (types, claimant) =
-            (vec![finding_type(&self.r#type)?], Some(BureauNumber(self.claimant.unwrap_or(0))));
+
+        let types = vec![finding_type(&self.r#type)?];
+        let claimant = Some(BureauNumber(self.claimant.unwrap_or(0)));
         let selection = Selection { types, claimant, leaves, ..Selection::default() };
         let period = UnixMillis(self.since_ms.unwrap_or(0))..UnixMillis(self.until_ms);
 
         let source = source(console).await?;
         let mut evaluator = source.evaluator().await?;
         let drafts = Box::pin(replying.to_unanswered(&mut evaluator, &period, &selection)).await?;
+
         let mut plan = of_replies(&evaluator, &replying, drafts, Readers::Record);
         let shown = selection.leaves.iter().copied().map(LeafIndex);
-        plan.notes.push((NoteCode::LeftOut, shown.filter(|it| !plan.about.contains(it)).collect()));
+        plan.notes.push((NoteCode::LeftOut, shown.filter(|leaf| !plan.about.contains(leaf)).collect()));
+
         // Without leaves, the period keeps out later records, but not older ones that have become findings.
         if !(1..=self.count).contains(&plan.about.len()) {
             return Err(Failure::refused(Code::Changed, "the findings have changed since they were shown"));
@@ -202,9 +217,11 @@ impl Action for OpenCase {
     const ROLE: Role = Role::Supervisor;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let (kind, text) = (finding_type(&self.r#type)?, words(&self.text, true)?);
-        let (about, answer_by) =
-            (BTreeSet::from_iter(self.leaves.into_iter().map(LeafIndex)), UnixMillis(self.answer_by_ms));
+        let kind = finding_type(&self.r#type)?;
+        let text = words(&self.text, true)?;
+        let about = BTreeSet::from_iter(self.leaves.into_iter().map(LeafIndex));
+        let answer_by = UnixMillis(self.answer_by_ms);
+
         if about.is_empty() {
             return Err(invalid("a case needs a record").into());
         }
@@ -221,6 +238,7 @@ impl Action for OpenCase {
         let ground =
             CaseGround { bureau: evaluator.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         let (record, is_party) = Box::pin(evaluator.opening(&ground, &about)).await?;
+
         let notes = Vec::from_iter(is_party.then(|| (NoteCode::OwnParty, about.iter().copied().collect())));
         Ok(Plan {
             records: vec![record],
@@ -278,16 +296,19 @@ impl Action for CloseCase {
                 "only the bureau that opened a case can close it",
             ));
         }
+
         let (record, uncovered) =
             Box::pin(evaluator.closing(case, (outcome, text), self.corrections_until.map(LeafIndex))).await?;
+
         let retracted = Vec::from_iter(evaluator.reviewed_by(case).filter(|_| outcome != v1::Result::Upheld));
         let answers =
-            evaluator.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|it| it.leaf);
+            evaluator.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|reply| reply.leaf);
         let notes = vec![
             (NoteCode::CaseAnswered, answers.collect()),
             (NoteCode::Retracts, retracted),
             (NoteCode::Uncovered, uncovered),
         ];
+
         let about = BTreeSet::from([case]);
         let history = Some(history(&evaluator, console.bureau, &about));
         Ok(Plan {

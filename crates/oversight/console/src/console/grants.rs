@@ -154,6 +154,8 @@ impl Action for Revoke {
 
 /// Chinese input methods type full-width digits.
 fn typed_number(text: &str) -> Option<u64> {
-    let digit = |typed: char| ('０'..='９').zip('0'..='9').find(|it| it.0 == typed).map_or(typed, |it| it.1);
+    let digit = |typed: char| {
+        ('０'..='９').zip('0'..='9').find(|(wide, _)| *wide == typed).map_or(typed, |(_, plain)| plain)
+    };
     text.trim().chars().map(digit).collect::<String>().parse().ok()
 }

@@ -131,6 +131,7 @@ async fn prepare<A: Action>(
 ) -> Result<Response, Failure> {
     staff.need(A::ROLE)?;
     let action: A = serde_json::from_slice(&body).map_err(invalid)?;
+
     let Plan { records, about, readers, notes, warnings, history } = Box::pin(action.plan(&console)).await?;
     if records.len() > RECORDS_MAX {
         return Err(Failure::refused(
@@ -229,8 +230,14 @@ pub(super) fn refusal(error: Error) -> Failure {
 /// A person's words on one line, since a record has no line breaks.
 pub(super) fn words(text: &str, is_required: bool) -> Result<String, Failure> {
     // Pasted text often has these, which nobody can see and the ledger refuses.
-    let is_invisible = |it| matches!(it, '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
+    let is_invisible = |character| {
+        matches!(
+            character,
+            '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}'
+        )
+    };
     let line = text.replace(is_invisible, "").split_whitespace().collect::<Vec<_>>().join(" ");
+
     if line.len() > TEXT_BYTES_MAX {
         return Err(Failure::refused(
             Code::LongText,

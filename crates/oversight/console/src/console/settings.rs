@@ -92,18 +92,20 @@ impl Settings {
             let line = 1 + text.bytes().take(span.start).filter(|byte| *byte == b'\n').count();
             format!("line {line} is invalid: {why}")
         };
+
         let file: File =
             toml::from_str(text).map_err(|error| at(error.span().unwrap_or_default(), FORMAT))?;
-        if let Some(subject) = file.staff.keys().find(|it| !is_subject(it.get_ref())) {
+        if let Some(subject) = file.staff.keys().find(|subject| !is_subject(subject.get_ref())) {
             let why = format!("a subject has 1 to {SUBJECT_BYTES_MAX} bytes, and no space at either end");
             return Err(at(subject.span(), &why));
         }
+
         let missing = |key: &str| format!("`{key}` is missing: put it above [staff]");
         let address = file.address.ok_or_else(|| missing("address"))?;
         let why = "the address is https://HOST or https://HOST:PORT, in ASCII and without a path. Only a loopback \
             address may have http://";
         Ok(Self {
-            contexts: file.contexts.map(|it| dir.join(it)),
+            contexts: file.contexts.map(|contexts| dir.join(contexts)),
             context: file.context,
             socket: dir.join(file.socket.ok_or_else(|| missing("socket"))?),
             origin: origin(address.get_ref()).ok_or_else(|| at(address.span(), why))?,
@@ -131,15 +133,19 @@ fn origin(address: &str) -> Option<String> {
         Some((host, port)) => (host, Some(port.parse::<u16>().ok()?)),
         None => (authority, None),
     };
+
     let usual = match scheme {
         "https" => 443,
         "http" if ["127.0.0.1", "localhost", "[::1]"].contains(&host) => 80,
         _ => return None,
     };
+
     let is_name =
-        !host.is_empty() && host.bytes().all(|it| it.is_ascii_alphanumeric() || b"-.".contains(&it));
-    let ip = host.strip_prefix('[').and_then(|it| it.strip_suffix(']')?.parse::<std::net::Ipv6Addr>().ok());
+        !host.is_empty() && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-.".contains(&byte));
+    let ip =
+        host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')?.parse::<std::net::Ipv6Addr>().ok());
     let host = ip.map(|ip| format!("[{ip}]")).or_else(|| is_name.then(|| host.to_owned()))?;
+
     let port = port.filter(|port| *port != usual).map(|port| format!(":{port}")).unwrap_or_default();
     Some(format!("{scheme}://{host}{port}"))
 }

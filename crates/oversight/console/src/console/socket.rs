@@ -14,7 +14,8 @@ use tokio::net::UnixListener;
 pub(super) fn bind(path: &Path) -> Result<UnixListener, UsageError> {
     let failed =
         |why: &dyn std::fmt::Display| UsageError(format!("cannot listen on {}: {why}", path.display()));
-    if fs::symlink_metadata(path).is_ok_and(|it| !it.file_type().is_socket()) {
+
+    if fs::symlink_metadata(path).is_ok_and(|found| !found.file_type().is_socket()) {
         return Err(failed(&"it is no socket; set `socket` to a free name"));
     }
     if UnixStream::connect(path).is_ok() {
@@ -29,6 +30,7 @@ fn create(path: &Path) -> io::Result<UnixListener> {
     let mut builder = tempfile::Builder::new();
     let private = builder.prefix(".").permissions(Permissions::from_mode(0o700));
     let private = private.tempdir_in(path.parent().unwrap_or(Path::new(".")))?;
+
     let draft = private.path().join("s");
     let listener = UnixListener::bind(&draft)?;
     fs::set_permissions(&draft, Permissions::from_mode(0o660))?;
@@ -41,9 +43,11 @@ fn create(path: &Path) -> io::Result<UnixListener> {
 /// # Errors
 /// Unless it serves the page within five seconds.
 pub fn ping(path: &Path) -> io::Result<()> {
-    let (mut stream, mut status) = (UnixStream::connect(path)?, [0; 12]);
+    let mut stream = UnixStream::connect(path)?;
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
     stream.write_all(b"HEAD / HTTP/1.0\r\nx-forwarded-user: ping\r\n\r\n")?;
+
+    let mut status = [0; 12];
     stream.read_exact(&mut status)?;
     status.ends_with(b" 200").then_some(()).ok_or_else(|| io::Error::other("it does not serve the page"))
 }

@@ -88,9 +88,12 @@ impl<'a, 'b> Search<'a, 'b> {
                 resolved.insert(leaf, record);
                 continue;
             };
-            let Some(target) = disclosed.target.map(|it| LeafIndex(it.index)).filter(|it| *it < leaf) else {
+            let Some(target) =
+                disclosed.target.map(|target| LeafIndex(target.index)).filter(|target| *target < leaf)
+            else {
                 continue;
             };
+
             let target = self.evaluator.source.get(target).await?;
             if target.stub.submitter == self.bureau && target.stub.confidential {
                 self.unresolved.extend(target.is_withheld().then_some(leaf));
@@ -103,22 +106,27 @@ impl<'a, 'b> Search<'a, 'b> {
     /// The accesses that the `subjects_listed` records belong to. A confidential one needs a disclosure: its
     /// own, or the list's.
     async fn listed_accesses(&mut self, found: &Records) -> Result<Records> {
-        let lists = found.values().filter_map(|it| match body(it)? {
-            Body::SubjectsListed(listed) => Some((it, listed)),
+        let lists = found.values().filter_map(|list| match body(list)? {
+            Body::SubjectsListed(listed) => Some((list, listed)),
             _ => None,
         });
+
         let exchanges: Vec<_> = lists.clone().map(|(_, listed)| listed.exchange.clone()).collect();
         let question = |exchanges| Question { exchanges, ..of_kinds(&[Kind::AccessExecuted]) };
-        let (candidates, mut accesses) = (self.by(&exchanges, question).await?, Records::new());
+        let candidates = self.by(&exchanges, question).await?;
+
+        let mut accesses = Records::new();
         for (list, listed) in lists {
             let is_listed = |candidate: &&LedgerRecord| {
-                matches!(body(candidate), Some(Body::AccessExecuted(it))
-                    if (&it.exchange, it.side, &it.subject_set) == (&listed.exchange, listed.side, &listed.subject_set))
+                matches!(body(candidate), Some(Body::AccessExecuted(access))
+                    if (&access.exchange, access.side, &access.subject_set) == (&listed.exchange, listed.side, &listed.subject_set))
             };
             let matches: Vec<_> = candidates.values().filter(is_listed).collect();
             self.unresolved.extend(matches.is_empty().then_some(list.leaf));
-            let open = matches.into_iter().filter(|it| list.stub.confidential || !it.stub.confidential);
-            accesses.extend(open.map(|it| (it.leaf, it.clone())));
+
+            let open =
+                matches.into_iter().filter(|access| list.stub.confidential || !access.stub.confidential);
+            accesses.extend(open.map(|access| (access.leaf, access.clone())));
         }
         Ok(accesses)
     }
@@ -148,12 +156,14 @@ impl<'a, 'b> Search<'a, 'b> {
         };
         self.evaluator.source.scan(question.clone(), &mut add).await?;
         all.iter().for_each(|found| self.evaluator.context.corrections.add_target(found));
+
         let corrected = all.into_iter().map(|found| self.corrected(found));
-        let is_match =
-            |it: &LedgerRecord| it.record.as_ref().is_some_and(|record| matches(&question, it, record));
+        let is_match = |found: &LedgerRecord| {
+            found.record.as_ref().is_some_and(|record| matches(&question, found, record))
+        };
         let (found, moved): (Vec<_>, Vec<_>) = corrected.partition(is_match);
-        self.moved.extend(moved.iter().map(|it| it.leaf));
-        Ok(found.into_iter().map(|it| (it.leaf, it)).collect())
+        self.moved.extend(moved.iter().map(|found| found.leaf));
+        Ok(found.into_iter().map(|found| (found.leaf, found)).collect())
     }
 
     fn corrected(&mut self, found: LedgerRecord) -> LedgerRecord {

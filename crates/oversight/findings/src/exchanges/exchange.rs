@@ -1,6 +1,6 @@
 //! One line of a reconciliation: the reports of an exchange, and how they relate.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::UnixMillis;
 use serde::Serialize;
@@ -143,7 +143,7 @@ impl Exchange {
 
     /// The data set, or empty if no report states it.
     pub(crate) fn data_set(&self) -> &str {
-        self.own_reports().iter().map(Report::data_set).find(|it| !it.is_empty()).unwrap_or_default()
+        self.own_reports().iter().map(Report::data_set).find(|name| !name.is_empty()).unwrap_or_default()
     }
 
     /// Whether it has one report, and the other half is missing or may be.
@@ -159,14 +159,15 @@ impl Exchange {
     /// The bureau that reported it and answers for both parties, if there is one.
     pub(crate) fn only_bureau(&self) -> Option<u32> {
         let Report { submitter, parties, .. } = self.first();
-        let is_alone =
-            self.status() != Status::ThirdParty && parties.iter().all(|it| it.owner == Some(*submitter));
+        let is_alone = self.status() != Status::ThirdParty
+            && parties.iter().all(|party| party.owner == Some(*submitter));
         is_alone.then_some(*submitter)
     }
 
     /// The bureaus that reported a side or owe a report, without repeats. `None` stands for an unknown one.
     pub fn bureaus(&self) -> Vec<Option<u32>> {
-        let submitters = self.own_reports().iter().flat_map(|it| it.also_by.iter().chain([&it.submitter]));
+        let submitters =
+            self.own_reports().iter().flat_map(|report| report.also_by.iter().chain([&report.submitter]));
         let mut all: Vec<_> =
             submitters.copied().map(Some).chain(self.is_single().then_some(self.awaited)).collect();
         all.sort_unstable();
@@ -176,8 +177,8 @@ impl Exchange {
 
     /// Whether each side has a report, and no bureau submitted both.
     pub(crate) fn is_independent(&self) -> bool {
-        let [providers, consumers] = [0, 1]
-            .map(|side| self.side(side).map(|it| it.submitter).collect::<std::collections::BTreeSet<_>>());
+        let [providers, consumers] =
+            [0, 1].map(|side| self.side(side).map(|report| report.submitter).collect::<BTreeSet<_>>());
         !self.is_claim && !providers.is_empty() && !consumers.is_empty() && providers.is_disjoint(&consumers)
     }
 
@@ -188,6 +189,7 @@ impl Exchange {
             if field == "authorisation" && self.reports.iter().all(Report::may_cite_another) {
                 continue;
             }
+
             // Maps each compared value to the text that is shown for it.
             let of_side = |side| -> BTreeMap<&str, &str> {
                 let values = self.side(side).map(|report| match report.parties.get(at) {
@@ -197,6 +199,7 @@ impl Exchange {
                 values.filter(|(key, _)| !key.is_empty()).collect()
             };
             let sides = [0, 1].map(of_side);
+
             let mut keys = sides.iter().flat_map(BTreeMap::keys);
             if keys.next().is_some_and(|first| keys.any(|other| other != first)) {
                 differences

@@ -57,7 +57,7 @@ impl<'a> Line<'a> {
     /// Its row in a table.
     #[must_use]
     pub fn table_cells(&self) -> Vec<String> {
-        let reports = self.of_sides(", ", |it| format!("{} by {}", it.leaf, self.submitter(it)));
+        let reports = self.of_sides(", ", |report| format!("{} by {}", report.leaf, self.submitter(report)));
         let findings = [self.differences(), self.findings(), self.notes()].concat();
         [&self.head(Some(time(self.exchange.start())))[..], &reports, &[findings.join("; ")]].concat()
     }
@@ -69,9 +69,9 @@ impl<'a> Line<'a> {
         let independent = if self.exchange.is_independent() { "yes" } else { "no" }.to_owned();
         [
             &self.head(at)[..],
-            &self.of_sides(" ", |it| it.leaf.to_string()),
+            &self.of_sides(" ", |report| report.leaf.to_string()),
             &[independent, self.differences().join("; "), self.exchange.data_set().to_owned()],
-            &self.of_sides(" ", |it| self.submitter(it)),
+            &self.of_sides(" ", |report| self.submitter(report)),
             &[self.missing_from().unwrap_or_default(), self.notes().join("; "), self.findings().join("; ")],
             &[self.states().join("; ")],
         ]
@@ -79,21 +79,24 @@ impl<'a> Line<'a> {
     }
 
     pub(crate) fn json(self) -> ExchangeJson<'a> {
-        let (exchange, first) = (self.exchange, self.exchange.first());
+        let exchange = self.exchange;
+        let first = exchange.first();
         let leaves = |side| exchange.side(side).map(|report| report.leaf).collect();
         let difference =
             |(field, [provider, consumer]): (_, [String; 2])| Difference { field, provider, consumer };
-        let reports = exchange.reports.iter().map(|it| SideReportJson {
-            leaf: it.leaf,
-            side: SIDES[it.side()],
-            submitter: it.submitter,
-            submitter_name: self.submitter(it),
-            voice: Voice::of(it.own(), it.submitter),
-            unattributed: self.is_unattributed(it),
-            late: it.is_late(),
-            corrections: &it.corrections,
-            also_by: &it.also_by,
+
+        let reports = exchange.reports.iter().map(|report| SideReportJson {
+            leaf: report.leaf,
+            side: SIDES[report.side()],
+            submitter: report.submitter,
+            submitter_name: self.submitter(report),
+            voice: Voice::of(report.own(), report.submitter),
+            unattributed: self.is_unattributed(report),
+            late: report.is_late(),
+            corrections: &report.corrections,
+            also_by: &report.also_by,
         });
+
         let missing = (exchange.is_single() && !exchange.is_lone_failure()).then(|| MissingHalf {
             side: SIDES[1 - first.side()],
             bureau: exchange.awaited,
@@ -118,7 +121,7 @@ impl<'a> Line<'a> {
             differences: exchange.differences().into_iter().map(difference).collect(),
             reports: reports.collect(),
             missing,
-            findings: exchange.findings.iter().map(|it| it.json(self.bureaus)).collect(),
+            findings: exchange.findings.iter().map(|finding| finding.json(self.bureaus)).collect(),
         }
     }
 
@@ -188,51 +191,53 @@ impl<'a> Line<'a> {
     fn differences(&self) -> Vec<String> {
         let in_words = |(field, values): (&str, [String; 2])| {
             let stated: Vec<String> =
-                values.iter().filter(|it| !it.is_empty()).map(|it| quoted(it)).collect();
+                values.iter().filter(|value| !value.is_empty()).map(|value| quoted(value)).collect();
             format!("{field}: {}", stated.join(" against "))
         };
         self.exchange.differences().into_iter().map(in_words).collect()
     }
 
     fn notes(&self) -> Vec<String> {
-        let mut notes = Vec::new();
-        for it in &self.exchange.reports {
-            for correction in &it.corrections {
-                let was = if correction.was.is_empty() {
-                    String::new()
-                } else {
-                    format!(" from {}", quoted(&correction.was))
-                };
-                let (leaf, field, value) =
-                    (correction.leaf, quoted(&correction.field), quoted(&correction.value));
-                notes.push(format!("leaf {leaf} corrects {field} of leaf {}{was} to {value}", it.leaf));
-            }
-            let also =
-                |bureau: &u32| format!("{} repeats leaf {}", name(Some(*bureau), self.bureaus), it.leaf);
-            notes.extend(it.also_by.iter().map(also));
-            if let Some(owner) = it.own().owners.last().filter(|_| it.is_unattributed()) {
-                notes.push(format!("{} belongs to {}", it.own().name, name(Some(*owner), self.bureaus)));
-            }
-        }
+        let exchange = self.exchange;
+        let mut notes: Vec<String> =
+            exchange.reports.iter().flat_map(|report| self.notes_on(report)).collect();
+
         for (side, name) in SIDES.iter().enumerate() {
-            let is_unattributed = self.exchange.side(side).any(|it| self.is_unattributed(it));
-            notes.extend(is_unattributed.then(|| format!("{name} unattributed")));
+            if exchange.side(side).any(|report| self.is_unattributed(report)) {
+                notes.push(format!("{name} unattributed"));
+            }
         }
-        let cited = self.exchange.reports.last().filter(|_| self.exchange.is_claim);
-        notes.extend(cited.map(|it| format!("leaf {} is counted in its own line", it.leaf)));
-        notes.extend(
-            self.exchange
-                .is_lone_failure()
-                .then(|| "the call failed, so no other half is expected".to_owned()),
-        );
-        let is_doubtful = self.exchange.may_be_corrected && self.exchange.status() == Status::OneSided;
-        notes.extend(
-            is_doubtful
-                .then(|| "the other half may be a corrected record that is withheld from you".to_owned()),
-        );
-        notes.extend(self.exchange.id_reused.then(|| "ID used more than once".to_owned()));
+
+        let cited = exchange.reports.last().filter(|_| exchange.is_claim);
+        notes.extend(cited.map(|report| format!("leaf {} is counted in its own line", report.leaf)));
+
+        let is_doubtful = exchange.may_be_corrected && exchange.status() == Status::OneSided;
+        let fixed = [
+            (exchange.is_lone_failure(), "the call failed, so no other half is expected"),
+            (is_doubtful, "the other half may be a corrected record that is withheld from you"),
+            (exchange.id_reused, "ID used more than once"),
+            (exchange.has_other_id, "the other side may have used another ID"),
+        ];
+        notes.extend(fixed.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
         notes
-            .extend(self.exchange.has_other_id.then(|| "the other side may have used another ID".to_owned()));
+    }
+
+    fn notes_on(&self, report: &Report) -> Vec<String> {
+        let mut notes = Vec::new();
+
+        for Corrected { leaf, field, was, value } in &report.corrections {
+            let was = if was.is_empty() { String::new() } else { format!(" from {}", quoted(was)) };
+            let [field, value] = [field, value].map(|text| quoted(text));
+            notes.push(format!("leaf {leaf} corrects {field} of leaf {}{was} to {value}", report.leaf));
+        }
+
+        for bureau in &report.also_by {
+            notes.push(format!("{} repeats leaf {}", name(Some(*bureau), self.bureaus), report.leaf));
+        }
+
+        if let Some(owner) = report.own().owners.last().filter(|_| report.is_unattributed()) {
+            notes.push(format!("{} belongs to {}", report.own().name, name(Some(*owner), self.bureaus)));
+        }
         notes
     }
 }

@@ -141,7 +141,9 @@ impl Report {
     pub fn of(found: &LedgerRecord, view: &View, context: &Context) -> Option<Self> {
         let record = found.record.as_ref().filter(|_| !context.corrections.is_retry(found))?;
         let (mut names, side, values) = stated(record.body.as_ref()?)?;
-        let (current, (parties, _)) = (Statement::of(view.current(found)?)?, view.parties.as_ref()?);
+        let current = Statement::of(view.current(found)?)?;
+        let (parties, _) = view.parties.as_ref()?;
+
         let mut report = Self {
             leaf: found.leaf.0,
             submitter: found.stub.submitter.0,
@@ -162,15 +164,22 @@ impl Report {
             cases: view.cases.iter().map(Case::mark).collect(),
             ..Self::default()
         };
-        for it in context.corrections.of(found) {
-            report.earlier.push(Said::until(it.leaf.0, &report, names.clone()));
 
-            let field = it.field_in(found).trim_end_matches(".index");
-            let was = report.correct(&mut names, field, it).unwrap_or_default();
-            report.corrected_ms = it.accepted_at.0;
-            let (leaf, field, value) = (it.leaf.0, field.to_owned(), it.value.clone());
-            report.corrections.push(Corrected { leaf, field, was, value });
+        for correction in context.corrections.of(found) {
+            report.earlier.push(Said::until(correction.leaf.0, &report, names.clone()));
+
+            let field = correction.field_in(found).trim_end_matches(".index");
+            let was = report.correct(&mut names, field, correction).unwrap_or_default();
+            report.corrected_ms = correction.accepted_at.0;
+            let value = correction.value.clone();
+            report.corrections.push(Corrected {
+                leaf: correction.leaf.0,
+                field: field.to_owned(),
+                was,
+                value,
+            });
         }
+
         report.cites_withheld =
             !report.is_covered && matches!(context.grants.at(current.cited), Cited::Withheld);
         report.is_unseen = report.other().owner.is_some_and(|bureau| !context.is_named(bureau, found));
@@ -203,12 +212,14 @@ impl Report {
             self.last_ms = from_ms + self.last_ms.saturating_sub(self.from_ms);
             return Some(utc(UnixMillis(std::mem::replace(&mut self.from_ms, from_ms))));
         }
+
         let value = comparable(field, &correction.value);
         if field == "side" && !self.is_delivery {
             let was = SIDES[self.side()].to_owned();
             self.is_consumer = SIDES.iter().position(|side| *side == value)? == 1;
             return Some(was);
         }
+
         let at = |fields: &[&str]| fields.iter().position(|name| *name == field);
         let name = at(&["exchange", SIDES[0], SIDES[1]]).map(|at| &mut names[at]);
         let slot = name.or_else(|| at(&FIELDS).map(|at| &mut self.values[at]))?;
@@ -377,20 +388,24 @@ fn stated(body: &Body) -> Option<([String; 3], Side, Vec<String>)> {
     let delivered = |rows, bytes, digest: &[u8]| {
         vec![("rows", nonzero(rows)), ("bytes", nonzero(bytes)), ("digest", hex(digest))]
     };
+
     let (names, side, stated) = match body {
-        Body::AccessExecuted(it) => ([&it.exchange, &it.provider, &it.consumer], it.side(), accessed(it)),
-        Body::DataDelivered(it) => {
-            let mut stated = delivered(it.rows, it.bytes, &it.digest);
-            stated.push(("data_set", it.data_set.clone()));
-            ([&it.exchange, &it.provider, &it.consumer], Side::Provider, stated)
+        Body::AccessExecuted(access) => {
+            ([&access.exchange, &access.provider, &access.consumer], access.side(), accessed(access))
         }
-        Body::DeliveryAcknowledged(it) => (
-            [&it.exchange, &it.provider, &it.consumer],
+        Body::DataDelivered(delivery) => {
+            let mut stated = delivered(delivery.rows, delivery.bytes, &delivery.digest);
+            stated.push(("data_set", delivery.data_set.clone()));
+            ([&delivery.exchange, &delivery.provider, &delivery.consumer], Side::Provider, stated)
+        }
+        Body::DeliveryAcknowledged(arrival) => (
+            [&arrival.exchange, &arrival.provider, &arrival.consumer],
             Side::Consumer,
-            delivered(it.rows, it.bytes, &it.digest),
+            delivered(arrival.rows, arrival.bytes, &arrival.digest),
         ),
         _ => return None,
     };
+
     let mut values = vec![String::new(); FIELDS.len()];
     for (field, value) in stated {
         values[FIELDS.iter().position(|name| *name == field)?] = value;
@@ -404,8 +419,11 @@ fn accessed(access: &AccessExecuted) -> Vec<(&'static str, String)> {
         ("data_set", access.data_set.clone()),
         ("authorisation", access.authorisation.map(|leaf| leaf.index.to_string()).unwrap_or_default()),
         ("items", access.items.join(" ")),
-        ("purpose", Some(&access.purpose).filter(|it| *it != WITHHELD).cloned().unwrap_or_default()),
-        ("outcome", outcome.map(|it| comparable("outcome", it.as_str_name())).unwrap_or_default()),
+        (
+            "purpose",
+            Some(&access.purpose).filter(|purpose| *purpose != WITHHELD).cloned().unwrap_or_default(),
+        ),
+        ("outcome", outcome.map(|outcome| comparable("outcome", outcome.as_str_name())).unwrap_or_default()),
         ("rows", nonzero(access.rows)),
         ("subjects", nonzero(access.subjects)),
         ("request_bytes", nonzero(access.request_bytes)),
@@ -424,7 +442,7 @@ fn comparable(field: &str, value: &str) -> String {
         "rows" | "subjects" | "bytes" | "request_bytes" | "response_bytes" => {
             value.parse::<u64>().ok().map(|number| number.to_string())
         }
-        "digest" | "request_digest" | "response_digest" => digest(&value).map(|it| hex(&it)),
+        "digest" | "request_digest" | "response_digest" => digest(&value).map(|digest| hex(&digest)),
         "items" => Some(items(&value).join(" ")),
         _ => None,
     };

@@ -80,11 +80,8 @@ impl Total {
 
     /// In the order of [`COUNTS`].
     pub(crate) fn counts(&self) -> impl Iterator<Item = usize> {
-        let (first, last) = (
-            [self.exchanges(), self.records, self.missing, self.late],
-            [self.flagged_exchanges, self.flagged_records],
-        );
-        first.into_iter().chain(self.statuses).chain(last)
+        let first = [self.exchanges(), self.records, self.missing, self.late];
+        first.into_iter().chain(self.statuses).chain([self.flagged_exchanges, self.flagged_records])
     }
 
     pub(crate) fn by_status(&self) -> BTreeMap<Status, usize> {
@@ -154,8 +151,8 @@ impl Totals {
     /// Counts a report, unless it is a third party's.
     pub fn add_report(&mut self, report: &Report) {
         if report.own().accepts(report.submitter) {
-            let (at, bureaus) = (UnixMillis(report.from_ms), [Some(report.submitter)]);
-            self.change(at, &bureaus, [report.data_set(), report.parties[1].key()], |total, _| {
+            let names = [report.data_set(), report.parties[1].key()];
+            self.change(UnixMillis(report.from_ms), &[Some(report.submitter)], names, |total, _| {
                 total.records += 1;
                 total.late += usize::from(report.is_late());
                 total.flagged_records += usize::from(report.verdict != 0);
@@ -178,12 +175,14 @@ impl Totals {
         if matches!(status, Status::Matched | Status::Mismatched) && !exchange.is_claim {
             *(if exchange.is_independent() { &mut self.independent } else { &mut self.dependent }) += 1;
         }
+
         let is_missing = status == Status::OneSided && !exchange.is_lone_failure();
         let names = [exchange.data_set(), exchange.first().parties[1].key()];
         self.change(at, &exchange.bureaus(), names, |total, bureau| {
             total.statuses[status as usize] += 1;
             total.flagged_exchanges += usize::from(verdict.0 != 0);
-            total.missing += usize::from(is_missing && bureau.is_none_or(|it| *it == exchange.awaited));
+            total.missing +=
+                usize::from(is_missing && bureau.is_none_or(|bureau| *bureau == exchange.awaited));
         });
     }
 
@@ -214,6 +213,7 @@ impl Totals {
         for total in [&mut self.all, day, data_set, self.consumers.entry(consumer.to_owned()).or_default()] {
             change(total, None);
         }
+
         for bureau in bureaus {
             change(self.bureaus.entry(*bureau).or_default(), Some(bureau));
             change(of_day.entry(*bureau).or_default(), Some(bureau));
@@ -224,7 +224,7 @@ impl Totals {
     pub(crate) fn rows(&self, by: By, bureaus: &Bureaus) -> Vec<(String, &Total)> {
         let named = match by {
             By::Bureau => {
-                return self.bureaus.iter().map(|(it, total)| (name(*it, bureaus), total)).collect();
+                return self.bureaus.iter().map(|(bureau, total)| (name(*bureau, bureaus), total)).collect();
             }
             By::DataSet => &self.data_sets,
             By::Consumer => &self.consumers,

@@ -206,11 +206,13 @@ impl Case {
         opened: &CaseOpened,
         now: UnixMillis,
     ) -> Self {
-        let (stub, ground) = (&found.stub, CaseGround::of(&found.stub, record));
+        let stub = &found.stub;
+        let ground = CaseGround::of(stub, record);
+
         let mut case = Self {
             leaf: found.leaf,
             supervisor: stub.submitter.0,
-            text: ground.as_ref().map_or(&opened.ground, |it| &it.text).clone(),
+            text: ground.as_ref().map_or(&opened.ground, |ground| &ground.text).clone(),
             ground,
             leaves: opened.leaves.iter().copied().map(LeafIndex).collect(),
             about: opened.leaves.iter().copied().map(LeafIndex).collect(),
@@ -252,6 +254,7 @@ impl Case {
     ) {
         let is_confidential = self.is_confidential || found.stub.confidential;
         let doubt = (!has_role).then_some(Doubt::LostRole).or(is_confidential.then_some(Doubt::Confidential));
+
         self.state = CaseState::Closed;
         self.closing = Some(Closing {
             leaf: found.leaf,
@@ -266,7 +269,7 @@ impl Case {
 
     /// Its ground and closing, unless it is private, open or in doubt.
     pub(super) fn decided(&self) -> Option<(&CaseGround, &Closing)> {
-        Some((self.ground.as_ref()?, self.closing.as_ref().filter(|it| it.doubt.is_none())?))
+        Some((self.ground.as_ref()?, self.closing.as_ref().filter(|closing| closing.doubt.is_none())?))
     }
 
     /// Whether its closing replaces that of an upheld case, for some record.
@@ -281,7 +284,7 @@ impl Case {
     /// The bureau that it is against.
     #[must_use]
     pub fn accused(&self) -> Option<BureauNumber> {
-        self.ground.as_ref().map(|it| it.bureau)
+        self.ground.as_ref().map(|ground| ground.bureau)
     }
 
     /// Whether the accused can read it, and has not replied.
@@ -296,15 +299,15 @@ impl Case {
         CaseMark {
             leaf: self.leaf.0,
             state: self.state.into(),
-            outcome: self.closing.as_ref().map_or(0, |it| it.outcome.into()),
-            doubt: self.closing.as_ref().and_then(|it| it.doubt).map(i32::from),
-            kind: self.ground.as_ref().map_or(-1, |it| it.kind.into()),
-            bureau: self.accused().map(|it| it.0),
+            outcome: self.closing.as_ref().map_or(0, |closing| closing.outcome.into()),
+            doubt: self.closing.as_ref().and_then(|closing| closing.doubt).map(i32::from),
+            kind: self.ground.as_ref().map_or(-1, |ground| ground.kind.into()),
+            bureau: self.accused().map(|accused| accused.0),
         }
     }
 
     fn against(&self, bureaus: &Bureaus) -> String {
-        let accused = self.accused().map_or_else(|| "nobody".to_owned(), |it| bureaus.label(it.0));
+        let accused = self.accused().map_or_else(|| "nobody".to_owned(), |accused| bureaus.label(accused.0));
         if self.is_confidential { accused + " (confidential)" } else { accused }
     }
 
@@ -316,9 +319,9 @@ impl Case {
             time(self.opened_at),
             bureaus.label(self.supervisor),
             self.against(bureaus),
-            self.ground.as_ref().map(|it| it.kind.label()).unwrap_or_default(),
+            self.ground.as_ref().map(|ground| ground.kind.label()).unwrap_or_default(),
             self.state.name().to_owned(),
-            self.ground.as_ref().map(|it| time(it.answer_by)).unwrap_or_default(),
+            self.ground.as_ref().map(|ground| time(ground.answer_by)).unwrap_or_default(),
             self.closing.as_ref().map(|_| self.mark().result()).unwrap_or_default(),
             self.leaves.iter().map(LeafIndex::to_string).collect::<Vec<_>>().join(" "),
             self.text.clone(),
@@ -328,8 +331,10 @@ impl Case {
     /// The case as a sentence.
     #[must_use]
     pub fn in_words(&self, bureaus: &Bureaus) -> String {
-        let (who, whom) = (bureaus.label(self.supervisor), self.against(bureaus));
-        let about = self.ground.as_ref().map(|it| format!(" about {}", it.kind.label())).unwrap_or_default();
+        let who = bureaus.label(self.supervisor);
+        let whom = self.against(bureaus);
+        let about =
+            self.ground.as_ref().map(|ground| format!(" about {}", ground.kind.label())).unwrap_or_default();
         let result = self.closing_in_words().unwrap_or_else(|| self.state.name().to_owned());
         format!("case {} by {who} against {whom}{about}{}; {result}", self.leaf, quoted(&self.text))
     }
@@ -337,9 +342,9 @@ impl Case {
     /// The closing as a sentence.
     #[must_use]
     pub fn closing_in_words(&self) -> Option<String> {
-        self.closing
-            .as_ref()
-            .map(|it| format!("{} in leaf {}{}", self.mark().result(), it.leaf, quoted(&it.text)))
+        self.closing.as_ref().map(|closing| {
+            format!("{} in leaf {}{}", self.mark().result(), closing.leaf, quoted(&closing.text))
+        })
     }
 
     /// The case as JSON.

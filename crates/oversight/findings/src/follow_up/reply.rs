@@ -54,8 +54,10 @@ impl Replied {
 impl Reply {
     /// `None` unless the record is a readable reply.
     pub fn of(found: &LedgerRecord) -> Option<Self> {
-        let (LedgerRecord { leaf, stub, .. }, record) = (found, found.record.as_ref()?);
+        let LedgerRecord { leaf, stub, .. } = found;
+        let record = found.record.as_ref()?;
         let (note, target) = ReplyNote::of(*leaf, stub, record)?;
+
         Some(Self {
             leaf: *leaf,
             bureau: stub.submitter.0,
@@ -63,19 +65,24 @@ impl Reply {
             target,
             is_confidential: stub.confidential,
             accepted_at: stub.accepted_at,
-            written_at: UnixMillis(record.occurred_at.map_or(0, |it| it.from_ms.max(it.until_ms))),
-            references: record.references.iter().copied().filter(|it| *it < leaf.0).collect(),
+            written_at: UnixMillis(record.occurred_at.map_or(0, |time| time.from_ms.max(time.until_ms))),
+            references: record.references.iter().copied().filter(|earlier| *earlier < leaf.0).collect(),
         })
     }
 
     /// Its references, and then its target.
     pub fn named(&self) -> impl Iterator<Item = LeafIndex> {
-        self.references.iter().copied().map(LeafIndex).filter(|it| *it != self.target).chain([self.target])
+        self.references
+            .iter()
+            .copied()
+            .map(LeafIndex)
+            .filter(|leaf| *leaf != self.target)
+            .chain([self.target])
     }
 
     /// The case through which it is about a leaf, unless it names that leaf itself.
     pub(super) fn through(&self, leaf: LeafIndex) -> Option<LeafIndex> {
-        Some(self.target).filter(|_| self.named().all(|it| it != leaf))
+        Some(self.target).filter(|_| self.named().all(|named| named != leaf))
     }
 
     pub(crate) fn is_about(&self, bureau: u32, kind: FindingType) -> bool {
@@ -90,7 +97,8 @@ impl Reply {
     #[must_use]
     pub fn in_words(&self, bureaus: &Bureaus) -> String {
         let ReplyNote { answer, is_for_all, kind, text } = &self.note;
-        let (who, any) = (bureaus.label(self.bureau), if *is_for_all { "any " } else { "" });
+        let who = bureaus.label(self.bureau);
+        let any = if *is_for_all { "any " } else { "" };
         format!("{who} {} {any}{} in leaf {}{}", answer.name(), kind.label(), self.leaf, quoted(text))
     }
 

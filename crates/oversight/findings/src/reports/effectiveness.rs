@@ -50,27 +50,34 @@ summed!(Tally { records, withheld, flagged, flags, delays, cases, terminals, tot
 
 impl Sink for Tally {
     fn record(&mut self, found: &LedgerRecord, view: &View) {
-        let (stub, record) = (&found.stub, found.record.as_ref());
-        let nature = Kind::from_number(stub.kind).map(|kind| kind.row().nature);
+        let stub = &found.stub;
         self.records += 1;
         self.withheld += usize::from(found.is_withheld());
-        let is_counted = view.voice != Some(Voice::ThirdParty);
-        self.flagged += usize::from(is_counted && stub.verdict.0 != 0);
-        let judged = Judged::of_leaf(stub, record).map_or(stub.verdict, |judged| judged.flags);
-        for flag in judged.flags().filter(|_| is_counted) {
-            let [raised, judged] = self.flags.entry(flag).or_default();
-            (*raised, *judged) = (*raised + usize::from(stub.verdict.has(flag)), *judged + 1);
+
+        if view.voice != Some(Voice::ThirdParty) {
+            self.flagged += usize::from(stub.verdict.0 != 0);
+            let judged =
+                Judged::of_leaf(stub, found.record.as_ref()).map_or(stub.verdict, |judged| judged.flags);
+            for flag in judged.flags() {
+                let [raised, judged] = self.flags.entry(flag).or_default();
+                *raised += usize::from(stub.verdict.has(flag));
+                *judged += 1;
+            }
         }
-        let Some(record) = record else { return };
+
+        let Some(record) = &found.record else { return };
+        let nature = Kind::from_number(stub.kind).map(|kind| kind.row().nature);
         if nature == Some(Nature::Fact) && !record.historic {
             let last = record.occurred_at.unwrap_or_default().end().0.saturating_sub(1);
             self.delays.add(stub.accepted_at.0.saturating_sub(last));
         }
+
         if let Some(Body::CaseClosed(closed)) = &record.body {
             *self.cases.entry(closed.result()).or_default() += 1;
         }
+
         if let Some(actor) =
-            record.actor.as_ref().filter(|it| !it.certificate.is_empty() && !it.terminal.is_empty())
+            record.actor.as_ref().filter(|actor| !actor.certificate.is_empty() && !actor.terminal.is_empty())
         {
             let terminals = self.terminals.entry(hex(&actor.certificate)).or_default();
             let first = terminals.entry(actor.terminal.clone()).or_insert(found.leaf);
@@ -390,6 +397,7 @@ impl Effectiveness {
         before.rows.iter_mut().for_each(|row| row.insert(keys, "before".to_owned()));
         after.rows.iter_mut().for_each(|row| row.insert(keys, "after".to_owned()));
         before.rows.append(&mut after.rows);
+
         // Bureaus are in the order of their numbers, as in the other tables.
         before.rows.sort_by_cached_key(|row| {
             Vec::from_iter(row[..keys].iter().map(|cell| (self.bureaus.find(cell).ok(), cell.clone())))

@@ -114,7 +114,7 @@ impl Reconciliation {
     /// Visits the listed exchanges in the order of time.
     pub fn each<E: From<Error>>(&self, mut visit: impl FnMut(Line<'_>) -> Result<(), E>) -> Result<(), E> {
         let mut listed = self.listed.borrow_mut();
-        listed.each(|it| visit(Line { exchange: &it, bureaus: &self.bureaus }))
+        listed.each(|exchange| visit(Line { exchange: &exchange, bureaus: &self.bureaus }))
     }
 
     /// The totals of each group. `is_for_programs` adds the columns that tables leave out.
@@ -160,9 +160,12 @@ impl Reconciliation {
     pub fn summary(&self) -> Vec<String> {
         let Totals { all, dependent, .. } = &self.totals;
         let is_shown = |status: &Status| *status <= Status::Ambiguous || all.of(*status) > 0;
-        let counts =
-            Status::ALL.into_iter().filter(is_shown).map(|it| format!("{} {}", all.of(it), it.label()));
+        let counts = Status::ALL
+            .into_iter()
+            .filter(is_shown)
+            .map(|status| format!("{} {}", all.of(status), status.label()));
         let mut lines = vec![counts.collect::<Vec<_>>().join(", ")];
+
         lines.extend(self.figures.in_words(self.audience, &self.bureaus));
         lines.extend(cannot_tell([&self.totals]));
         if *dependent > 0 {

@@ -145,6 +145,7 @@ impl Review {
             let unread = [uses.days()].into();
             (uses, unread, evaluator.basis.clone())
         });
+
         for days in unread {
             let mut evaluator = Box::pin(Evaluator::for_periods(source)).await?;
             Box::pin(uses.read(&mut evaluator, days)).await?;
@@ -153,7 +154,7 @@ impl Review {
         let open =
             grants.known.iter().filter_map(|(leaf, history)| Some((*leaf, history.as_ref()?.latest())));
         let reviewed: Vec<_> =
-            open.map(|(leaf, it)| Reviewed::of(leaf, it, uses.of(leaf), options)).collect();
+            open.map(|(leaf, latest)| Reviewed::of(leaf, latest, uses.of(leaf), options)).collect();
         let basis =
             Basis { records: grants.known.len(), withheld: grants.known.len() - reviewed.len(), ..basis };
         Ok(Self { basis, options, grants: reviewed })
@@ -161,7 +162,7 @@ impl Review {
 
     /// Adds each side's rows, as one member has counted them until now.
     pub async fn with_counters(mut self, ledger: Ledger<'_>) -> Result<Self> {
-        let leaves: Vec<_> = self.grants.iter().map(|it| LeafIndex(it.leaf)).collect();
+        let leaves: Vec<_> = self.grants.iter().map(|grant| LeafIndex(grant.leaf)).collect();
         let rows = |leaf| async move {
             match ledger.client.authorisation(leaf, ledger.freshness).await {
                 Ok(state) => Ok([Some(state.provider_rows), Some(state.consumer_rows)]),
@@ -171,6 +172,7 @@ impl Review {
                 Err(error) => Err(error),
             }
         };
+
         let counters: Vec<_> =
             stream::iter(leaves).map(rows).buffered(CONCURRENCY).boxed().try_collect().await?;
         for (grant, counters) in self.grants.iter_mut().zip(counters) {

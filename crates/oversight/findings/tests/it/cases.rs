@@ -174,6 +174,7 @@ fn a_supervisor_is_a_party_to_its_grant_in_an_unowned_name_but_never_by_a_correc
 }
 
 /// The corrections that upholding a case would cover, and the records that it would not cover in full.
+#[expect(clippy::panic_in_result_fn, reason = "a failed read is no refusal, and fails the test")]
 fn upholding(model: &Model, case: u64, seen: Option<u64>) -> Result<(Vec<u64>, Vec<LeafIndex>), RefusalCode> {
     let source = model.caller(AUDITOR);
     let mut evaluator = block_on(Evaluator::open(&source, UnixMillis(0))).unwrap();
