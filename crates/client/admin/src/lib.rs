@@ -10,6 +10,7 @@
 //! Must never: submit a record, parse arguments, or print.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod certificate;
 mod drain_check;

@@ -100,6 +100,7 @@ pub(crate) struct Caller {
     leader: parking_lot::Mutex<Option<String>>,
 }
 
+/// The results of a call's attempts so far.
 #[derive(Default)]
 struct Attempts {
     tries: u32,

@@ -89,7 +89,6 @@
 //! ```
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
-#![warn(clippy::missing_errors_doc)]
 
 mod call;
 mod checked_access;

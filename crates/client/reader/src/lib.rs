@@ -18,6 +18,7 @@
 //! Must never: decide what a record means for a bureau, write to a ledger, or print.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 pub mod corrections;
 mod error;

@@ -4,6 +4,7 @@
 //! node's code. The tests of both programs start their members with [`Process`] and [`Processes`] too.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "a program only prints these errors")]
 
 pub mod bench;
 pub mod demo;

@@ -71,6 +71,9 @@ pub struct ForwardError {
 
 impl MemberLink {
     /// Creates the link without connecting yet.
+    ///
+    /// # Errors
+    /// If the address is not `host:port`.
     pub fn new(options: MemberLinkOptions<'_>) -> Result<Arc<Self>, TransportError> {
         let MemberLinkOptions { ledger_id, member, address, trust, credentials, runtime } = options;
         let name = SpiffeId::node(&member.contact.trust_domain, &member.code);
@@ -119,6 +122,9 @@ impl MemberLink {
     }
 
     /// Forwards a gRPC call to the member unchanged, including streams.
+    ///
+    /// # Errors
+    /// [`ForwardError`].
     pub async fn forward(&self, mut request: Request<Body>) -> Result<Response<Body>, ForwardError> {
         *request.version_mut() = Version::HTTP_2;
         let mut channel = self.calls.clone();

@@ -45,6 +45,9 @@ impl PeerProbe {
     }
 
     /// Creates a probe that dials as a transport with these options would. Nothing is dialled yet.
+    ///
+    /// # Errors
+    /// [`TransportError`] names the node whose address is invalid.
     pub fn of(options: &TransportOptions) -> Result<Self, TransportError> {
         let probe = Self(Some(options.clone()));
         probe.diallers().map(|_| probe)

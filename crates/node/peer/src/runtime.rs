@@ -16,6 +16,9 @@ pub struct PeerRuntime {
 impl PeerRuntime {
     /// Starts `threads` threads, at least 1. One is enough for a node on two cores, and two for any other,
     /// since disk writes and applying have their own threads.
+    ///
+    /// # Errors
+    /// If the threads cannot be started.
     pub fn start(threads: usize) -> io::Result<Self> {
         let runtime = Builder::new_multi_thread()
             .worker_threads(threads.max(1))

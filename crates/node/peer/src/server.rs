@@ -111,6 +111,9 @@ pub struct PeerServer {
 
 impl PeerServer {
     /// Listens, and serves from then on.
+    ///
+    /// # Errors
+    /// [`PeerServerError`].
     pub async fn start(options: PeerServerOptions) -> Result<Self, PeerServerError> {
         let runtime = options.runtime.clone();
         // Sockets belong to the runtime on which they are made.

@@ -126,6 +126,9 @@ struct Link {
 
 impl GrpcTransport {
     /// Checks the peers' addresses. No connection is opened yet.
+    ///
+    /// # Errors
+    /// [`TransportError`] names the node whose address is invalid.
     pub fn new(options: TransportOptions) -> Result<Arc<Self>, TransportError> {
         PeerProbe::of(&options)?;
         Ok(Arc::new(Self { options, links: Mutex::default() }))

@@ -101,6 +101,9 @@ impl<R: Environment> Handle<R> {
 
     /// Submits records of this node's own bureau, and signs their admission. Returns when they are durable on
     /// a majority and applied here or on the leader.
+    ///
+    /// # Errors
+    /// [`SubmitError`] distinguishes a definite failure from an unknown outcome.
     pub async fn submit_local(&self, submission: Submission) -> Result<SubmissionOutcome, SubmitError> {
         self.submit_local_group(vec![submission]).await
     }
@@ -124,11 +127,17 @@ impl<R: Environment> Handle<R> {
     }
 
     /// Verifies an admission's signature. This node then skips it when it applies the admission.
+    ///
+    /// # Errors
+    /// [`KeyError`].
     pub fn verify_admission(&self, statement: &AdmissionStatement) -> Result<(), KeyError> {
         self.core.membership.now().verifier.admission(statement)
     }
 
     /// Submits an admission that was signed elsewhere, unchanged.
+    ///
+    /// # Errors
+    /// [`SubmitError`] distinguishes a definite failure from an unknown outcome.
     pub async fn submit(&self, part: SignedPart) -> Result<SubmissionOutcome, SubmitError> {
         let limit = muniment_core::limits::BATCH_BYTES_MAX - muniment_core::batch::BATCH_HEADER_LENGTH;
         if part.bytes.len() > limit {
@@ -191,6 +200,9 @@ impl<R: Environment> Handle<R> {
     }
 
     /// Has a quorum sign a page that this node has evaluated. Each other member evaluates the question too.
+    ///
+    /// # Errors
+    /// [`Unsigned`].
     pub async fn sign_answer(
         &self,
         question: &v1::Question,
@@ -227,11 +239,17 @@ impl<R: Environment> Handle<R> {
 
     /// A linearizable view. The leader confirms with a majority that it still leads, then this node waits
     /// until it has applied what was committed by then (ReadIndex, Raft 6.4). Leases are never used.
+    ///
+    /// # Errors
+    /// [`ReadError`].
     pub async fn read_index(&self) -> Result<Arc<LedgerView>, ReadError> {
         self.read_index_within(self.core.timings.submit).await
     }
 
     /// As [`Self::read_index`], but waits no longer than `timeout`.
+    ///
+    /// # Errors
+    /// [`ReadError`].
     pub async fn read_index_within(&self, timeout: Duration) -> Result<Arc<LedgerView>, ReadError> {
         self.ensure_readable()?;
         if let state @ (NodeState::Halted(_) | NodeState::RolledBack(_)) = self.core.lifecycle.state() {

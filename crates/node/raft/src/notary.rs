@@ -27,6 +27,9 @@ pub trait Notary: Send + Sync + 'static {
     }
 
     /// The checkpoint's body at `size`, which `files` has reached.
+    ///
+    /// # Errors
+    /// If the tree cannot be read.
     fn body(
         &self,
         context: &CheckpointContext,

@@ -114,6 +114,9 @@ impl Archive {
     }
 
     /// Stores a checkpoint of its leaves that another source had, with the roster that proves it.
+    ///
+    /// # Errors
+    /// Those of the disk.
     pub fn keep(&self, checkpoint: &Checkpoint, roster: &Roster) -> Result<(), StorageError> {
         store_roster(&self.data_dir, roster)?;
         self.copy.sync(Some(checkpoint))

@@ -175,6 +175,9 @@ impl Replica {
     }
 
     /// A view with all that was committed before the call. It waits until that is cosigned.
+    ///
+    /// # Errors
+    /// [`ReadError`].
     pub async fn read_index_within(&self, max_wait: Duration) -> Result<Arc<LedgerView>, ReadError> {
         self.view()?;
         let feed =
@@ -215,6 +218,9 @@ impl Replica {
 
     /// As [`muniment_raft::Handle::advance_time`]. The time comes beside the view, because a replica gets an
     /// empty entry only with the next leaf. No leaf that the view lacks is accepted before that time.
+    ///
+    /// # Errors
+    /// [`ReadError`].
     pub async fn advance_time(&self, lag_ms: u64) -> Result<(Arc<LedgerView>, UnixMillis), ReadError> {
         let feed =
             self.0.options.feed.as_deref().ok_or_else(|| ReadError::Unconfirmed(OFFLINE.to_owned()))?;
@@ -234,18 +240,27 @@ impl Replica {
     }
 
     /// Waits until it serves the entry at `index`.
+    ///
+    /// # Errors
+    /// [`ReadError::TimedOut`].
     pub async fn wait_applied(&self, index: LogIndex) -> Result<Arc<LedgerView>, ReadError> {
         within(READ_TIMEOUT, format!("log index {index} to be applied"), self.0.published.wait_applied(index))
             .await
     }
 
     /// Waits for a checkpoint of at least `size` leaves.
+    ///
+    /// # Errors
+    /// [`ReadError::TimedOut`].
     pub async fn wait_cosigned(&self, size: TreeSize) -> Result<Arc<Checkpoint>, ReadError> {
         within(READ_TIMEOUT, format!("a cosigned checkpoint of {size} leaves"), self.0.cosigned.wait(size))
             .await
     }
 
     /// The verified receipt of a leaf under the latest checkpoint, waiting for one that covers it.
+    ///
+    /// # Errors
+    /// [`ReceiptError`].
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         let checkpoint = self.wait_cosigned(TreeSize::after(leaf)).await?;
         let (roster, verifier) = self.0.members.lock().clone();

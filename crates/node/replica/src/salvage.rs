@@ -188,6 +188,9 @@ impl Salvage {
 
     /// Rebuilds the source if it is damaged, or if a checkpoint proves leaves beyond its recovery point.
     /// `checkpoints` are all sources' verified ones, and `others` their [`Self::files`].
+    ///
+    /// # Errors
+    /// If the new directory cannot be written.
     pub fn finish(
         mut self,
         roster: &Roster,

@@ -27,6 +27,7 @@ pub(crate) struct Caller {
     pub(crate) forwarded: Option<Forwarded>,
 }
 
+/// The replica that has forwarded a call.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Forwarded {
     /// Replicas may share a certificate, so only this tells them apart.

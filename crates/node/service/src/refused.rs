@@ -80,6 +80,7 @@ impl Refused {
             .into()
     }
 
+    /// Appends a sentence to the message.
     #[must_use]
     pub(crate) fn with_sentence(mut self, sentence: &str) -> Self {
         self.0.message = format!("{}. {sentence}", self.0.message);

@@ -96,6 +96,7 @@ pub(crate) async fn stopped_within(stop: &mut watch::Receiver<bool>, time: Durat
     matches!(tokio::time::timeout(time, stop.wait_for(|stop| *stop)).await, Ok(Ok(_) | Err(_)))
 }
 
+/// A cosigned checkpoint, and a view that covers it.
 #[derive(Clone)]
 pub(crate) struct CosignedView {
     pub(crate) checkpoint: Arc<Checkpoint>,

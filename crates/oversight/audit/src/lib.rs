@@ -16,6 +16,7 @@
 //! Must never: write to a ledger or change its files, handle signals, or print.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod auditor;
 mod deviations;

@@ -50,6 +50,7 @@
 //! never sees the question.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod api;
 mod assets;

@@ -21,6 +21,7 @@
 //!   unused code, so a title counts only if its publisher owns all of the data set's providers.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod anchor;
 mod answer_lines;

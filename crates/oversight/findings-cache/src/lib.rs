@@ -10,6 +10,7 @@
 //! Must never: have a rule of its own about what a record means, write to a ledger, or print.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod follower;
 mod results;

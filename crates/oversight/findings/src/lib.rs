@@ -53,6 +53,7 @@
 //!   paired. They wait in temporary files, which bounds the memory that a period needs.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod cases;
 pub mod citizen;

@@ -33,6 +33,7 @@
 //! record, it reads all authorisation records again.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod body;
 mod bridge;

@@ -58,6 +58,7 @@
 //! the lookup.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod cache;
 mod error;

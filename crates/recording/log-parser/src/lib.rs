@@ -15,6 +15,7 @@
 //! one that was read as a CSV header, and only if the mapping tags no persons.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 pub mod built_in;
 mod checked;

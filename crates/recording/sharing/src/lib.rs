@@ -20,6 +20,7 @@
 //!   bureau.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
+#![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 pub mod access;
 pub mod application;

@@ -50,7 +50,6 @@
 //!   fields, because a stricter limit must not invalidate old receipts.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
-#![warn(clippy::missing_errors_doc)]
 
 mod checkpoints {
     pub mod checkpoint;

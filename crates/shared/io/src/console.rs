@@ -5,12 +5,18 @@ use std::fmt::Display;
 use std::io::{self, Write as _};
 
 /// Writes a line of the result.
+///
+/// # Errors
+/// When stdout is closed or full.
 pub fn result(line: impl Display) -> io::Result<()> {
     writeln!(io::stdout().lock(), "{line}")
 }
 
 /// Writes a line to stderr. Control characters are replaced, so that quoted text such as a file name cannot
 /// send escape sequences to the terminal.
+///
+/// # Errors
+/// When stderr is closed or full.
 pub fn note(line: impl Display) -> io::Result<()> {
     let is_control = |ch: char| ch.is_control() && !['\n', '\t'].contains(&ch);
     writeln!(io::stderr().lock(), "{}", line.to_string().replace(is_control, "\u{fffd}"))

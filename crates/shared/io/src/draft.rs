@@ -33,6 +33,9 @@ pub enum Draft {
 
 impl Draft {
     /// Starts writing a file.
+    ///
+    /// # Errors
+    /// If the path is not writable.
     pub fn create(path: &Path, readers: Readers) -> io::Result<Self> {
         let target = match fs::metadata(path) {
             Ok(found) if found.is_file() => fs::canonicalize(path)?,
@@ -63,6 +66,9 @@ impl Draft {
     }
 
     /// Removes the temporary files that killed processes left in a directory. No draft may be open there.
+    ///
+    /// # Errors
+    /// If the directory cannot be listed, or a file cannot be removed.
     pub fn remove_unfinished(dir: &Path) -> io::Result<()> {
         for entry in fs::read_dir(dir)? {
             let entry = entry?;
@@ -76,6 +82,9 @@ impl Draft {
 
 /// Writes a file that only its owner can read, atomically and durably. If the file exists, perhaps because
 /// another process was faster, it is kept and the result is false.
+///
+/// # Errors
+/// If the file or its directory cannot be created.
 pub fn write_new(file: &Path, content: &[u8]) -> io::Result<bool> {
     let dir = directory_of(file);
     fs::create_dir_all(dir)?;
@@ -95,6 +104,9 @@ pub(crate) fn directory_of(file: &Path) -> &Path {
 
 /// Flushes a directory where that is possible. A user may be allowed to write to a directory but not to open
 /// it, and some network file systems cannot flush one.
+///
+/// # Errors
+/// If the disk fails.
 pub fn sync_directory(dir: &Path) -> io::Result<()> {
     use io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
     match File::open(dir).and_then(|dir| dir.sync_all()) {

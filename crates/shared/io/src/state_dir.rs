@@ -19,6 +19,9 @@ const FILE_MODES: (u32, u32) = (0o644, 0o666);
 const DIRECTORY_MODES: (u32, u32) = (0o700, 0o2775);
 
 /// Creates a directory and its missing parents, each like the directory that contains it.
+///
+/// # Errors
+/// If one cannot be created.
 pub fn create_all(dir: &Path) -> io::Result<()> {
     let missing =
         dir.ancestors().take_while(|ancestor| !ancestor.as_os_str().is_empty() && !ancestor.is_dir());
@@ -38,11 +41,17 @@ pub fn create_all(dir: &Path) -> io::Result<()> {
 }
 
 /// Creates a temporary file in a directory.
+///
+/// # Errors
+/// If the directory is not writable.
 pub fn draft(dir: &Path) -> io::Result<NamedTempFile> {
     NamedTempFile::new_in(dir).inspect(|draft| share(draft.as_file(), dir, FILE_MODES))
 }
 
 /// Replaces a file durably. A symbolic link in its place is replaced, not followed.
+///
+/// # Errors
+/// If the directory is not writable.
 pub fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
     let dir = directory_of(path);
     create_all(dir)?;
@@ -64,6 +73,9 @@ pub fn open(path: &Path, options: &mut OpenOptions) -> io::Result<File> {
 }
 
 /// Opens a lock file, and creates it if it is missing.
+///
+/// # Errors
+/// If it can be neither created nor read.
 pub fn open_lock(path: &Path) -> io::Result<File> {
     match File::create_new(path) {
         // Another user's file may be read-only. Only NFS needs more for a lock.
@@ -75,6 +87,9 @@ pub fn open_lock(path: &Path) -> io::Result<File> {
 }
 
 /// Opens a file for reading and appending, and creates it if it is missing.
+///
+/// # Errors
+/// If it can be neither created nor written.
 pub fn open_log(path: &Path) -> io::Result<File> {
     open_lock(path)?;
     open(path, OpenOptions::new().read(true).append(true))

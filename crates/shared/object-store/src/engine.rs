@@ -11,6 +11,9 @@ use muniment_storage::disk::Disk;
 /// Opens tables.
 pub trait Engine: Debug + Send + Sync {
     /// Opens the table in a directory, or creates one if the directory is empty.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
     fn open(&self, disk: &Arc<dyn Disk>, dir: &Path) -> io::Result<Box<dyn Table>>;
 
     /// The most threads that should read at once.
@@ -20,6 +23,9 @@ pub trait Engine: Debug + Send + Sync {
 /// A sorted table of keys and values on disk. One thread writes at a time.
 pub trait Table: Send + Sync {
     /// Adds or replaces rows, which ascend by key. Atomic, and durable on return.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
     fn ingest(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>) -> io::Result<()>;
 
     /// The current rows, which later ingestions do not affect.
@@ -32,8 +38,14 @@ pub trait Table: Send + Sync {
 /// The rows of a table at one time. Damage is always an error, and never a missing or different row.
 pub trait TableSnapshot: Send + Sync {
     /// The value of a key.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
     fn get(&self, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
 
     /// Visits the rows whose keys start with `prefix`.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> io::Result<()>;
 }

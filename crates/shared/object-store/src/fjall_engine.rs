@@ -70,6 +70,9 @@ impl Engine for Fjall {
 
 impl FjallTable {
     /// Opens the table in a directory, or creates one that suits frequent, small changes.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
     pub fn open(dir: &Path) -> io::Result<Self> {
         Self::open_on(&FileDisk, dir, Leveled::default().with_table_target_size(SMALL_TABLE_BYTES))
     }
@@ -98,6 +101,9 @@ impl FjallTable {
     }
 
     /// As [`Table::ingest`]. A row without a value is deleted.
+    ///
+    /// # Errors
+    /// If the table is damaged, or the disk fails.
     pub fn change(&self, rows: &mut dyn Iterator<Item = (Vec<u8>, Option<Vec<u8>>)>) -> io::Result<()> {
         let written = self.write(rows);
 

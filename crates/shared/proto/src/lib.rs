@@ -9,7 +9,6 @@
 //! Must never: contain business logic, open a connection, or depend on Raft.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
-#![warn(clippy::missing_errors_doc)]
 
 pub mod bounds;
 pub mod error_code;

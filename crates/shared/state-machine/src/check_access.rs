@@ -45,6 +45,9 @@ pub enum CheckAccessError {
 }
 
 /// Judges `record` against `state`, as a fact that `submitter` records at `now`. Pure.
+///
+/// # Errors
+/// [`CheckAccessError`].
 pub fn check_access(
     state: &Reading<'_>,
     record: &v1::Record,

@@ -8,6 +8,9 @@ use crate::may_read::Leaves;
 
 /// What the leaf `closing` dismisses among the records that a caller may read. `None` for any other leaf or
 /// outcome, and for a case that is private or confidential.
+///
+/// # Errors
+/// The first error of `leaves` or `may_read`.
 pub fn dismissal<L: Leaves>(
     leaves: &L,
     closing: LeafIndex,

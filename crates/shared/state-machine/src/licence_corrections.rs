@@ -75,6 +75,9 @@ pub struct LicenceCorrections(BTreeMap<BureauNumber, Values>);
 
 impl LicenceCorrections {
     /// Adds a leaf if it openly corrects its own bureau's decision, or such a correction. Leaves must ascend.
+    ///
+    /// # Errors
+    /// The first error of `leaves`.
     pub fn add<L: Leaves>(&mut self, leaves: &L, mut leaf: LeafIndex) -> Result<(), L::Error> {
         let submitter = leaves.stub(leaf)?.submitter;
         let mut chain: Vec<v1::Corrected> = Vec::new();

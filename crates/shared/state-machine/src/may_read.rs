@@ -58,12 +58,21 @@ pub trait Leaves {
     type Error;
 
     /// A leaf's stub.
+    ///
+    /// # Errors
+    /// If it cannot be read.
     fn stub(&self, leaf: LeafIndex) -> Result<Stub, Self::Error>;
 
     /// A leaf's record, unless the ledger wrote it.
+    ///
+    /// # Errors
+    /// If it cannot be read.
     fn record(&self, leaf: LeafIndex, stub: &Stub) -> Result<Option<v1::Record>, Self::Error>;
 
     /// Whether a licence was issued before a leaf.
+    ///
+    /// # Errors
+    /// If that cannot be read.
     fn is_issued_before(&self, used: &v1::LicenceUsed, leaf: LeafIndex) -> Result<bool, Self::Error>;
 }
 
@@ -150,6 +159,9 @@ fn may_read_change(data_set: &String, state: &Reading<'_>) -> MayRead<'static> {
 }
 
 /// As [`may_read`], with each condition decided.
+///
+/// # Errors
+/// The first error of `leaves`.
 pub fn may_read_among<L: Leaves>(
     leaves: &L,
     record: &v1::Record,

@@ -142,6 +142,9 @@ impl Replay {
     /// Applies a governance record, and skips the leaves before it. Governance depends on no other records,
     /// so a ledger's governance records alone give its bureaus and party lists. Flags are not compared.
     /// The replay must have no store.
+    ///
+    /// # Errors
+    /// [`Deviation`].
     pub fn governance(
         &mut self,
         leaf: LeafIndex,

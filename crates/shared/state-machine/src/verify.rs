@@ -163,6 +163,12 @@ impl DecodedBatch {
         Ok(Self { header, bytes, parts })
     }
 
+    /// The batch's header.
+    #[must_use]
+    pub const fn header(&self) -> &BatchHeader {
+        &self.header
+    }
+
     /// How many parts there are.
     #[must_use]
     pub const fn part_count(&self) -> usize {

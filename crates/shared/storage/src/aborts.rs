@@ -54,12 +54,18 @@ impl Aborts {
 
 impl DataDir {
     /// Returns the entry at which this build last crashed during apply, and how often it did.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn aborts(&self, build: &str) -> Result<Option<Aborts>, StorageError> {
         let found = Aborts::load(&*self.disk(), &self.path().join(FILE))?;
         Ok(found.filter(|aborts| aborts.build == build))
     }
 
     /// Records that applying the entry is crashing the node. Durable on return.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn record_abort(&self, log_index: LogIndex, build: &str) -> Result<Aborts, StorageError> {
         let before = self.aborts(build)?.filter(|aborts| aborts.log_index == log_index);
         let count = before.map_or(0, |aborts| aborts.count).saturating_add(1);

@@ -56,6 +56,9 @@ pub enum OpenError {
 impl DataDir {
     /// Locks `path` and checks that it belongs to `identity`, or claims it if it is new. Finishes or undoes a
     /// snapshot installation that a crash interrupted.
+    ///
+    /// # Errors
+    /// [`OpenError`].
     pub fn open(disk: Arc<dyn Disk>, path: &Path, identity: &Identity) -> Result<Self, OpenError> {
         disk.create_dir_all(path).at("create", path)?;
         sync_ancestors(&*disk, path)?;
@@ -133,22 +136,34 @@ impl DataDir {
 
     /// Returns the content that [`DataDir::store`] wrote last. `None` if there is none, or if neither the
     /// file nor its copy was readable when the directory was opened; that does not prevent a start.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn load(&self, file: SideFile) -> Result<Option<Vec<u8>>, StorageError> {
         file.load(&*self.disk, &self.path)
     }
 
     /// Replaces a side file's content. Durable on return.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn store(&self, file: SideFile, content: &[u8]) -> Result<(), StorageError> {
         file.store(&*self.disk, &self.path, content)
     }
 
     /// Removes a side file. Durable on return.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn remove(&self, file: SideFile) -> Result<(), StorageError> {
         file.remove(&*self.disk, &self.path)
     }
 
     /// Moves files of one directory to `damaged/`: a damaged file, and those that are useless without it.
     /// Adds `reason` to [`Self::repairs`].
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn put_aside(&mut self, paths: &[PathBuf], reason: String) -> Result<(), StorageError> {
         let damage_dir = new_damage_dir(&*self.disk, &self.path, &reason)?;
         for path in paths {
@@ -161,11 +176,17 @@ impl DataDir {
     }
 
     /// The newest recovery point; `None` if it is absent or damaged.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn recovery_point(&self) -> Result<Option<RecoveryPoint>, StorageError> {
         Ok(load_valid(&*self.disk, &self.ledger_dir(), CURRENT_FILE)?.map(|current| current.point))
     }
 
     /// The newest certified snapshot; `None` as for [`Self::recovery_point`].
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn certified_snapshot(&self) -> Result<Option<RecoveryPoint>, StorageError> {
         Ok(load_valid(&*self.disk, &self.ledger_dir(), DERIVED_FILE)?.map(|derived| derived.point))
     }
@@ -178,6 +199,9 @@ impl DataDir {
     /// ledger starts empty. [`Self::repairs`] reports what was moved.
     ///
     /// Nothing is lost: the log has the later entries, and other members have the rest.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn rewind_to_snapshot(&mut self, purged: Option<LogIndex>) -> Result<(), StorageError> {
         let disk = &*self.disk;
         let ledger_dir = self.ledger_dir();
@@ -231,6 +255,9 @@ impl DataDir {
 
     /// Checks that `bytes` fit in addition to the reserve. Call this before an entry is given to Raft,
     /// because a failed append stops the node.
+    ///
+    /// # Errors
+    /// [`StorageError::Full`] with the available and the needed bytes.
     pub fn ensure_space(&self, bytes: u64) -> Result<(), StorageError> {
         ensure_space(&*self.disk, &self.path, bytes)
     }

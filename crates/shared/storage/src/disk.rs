@@ -20,9 +20,15 @@ pub trait Disk: Debug + Send + Sync + 'static {
     fn open(&self, path: &Path) -> io::Result<FileHandle>;
 
     /// Creates an empty file, or truncates an existing one.
+    ///
+    /// # Errors
+    /// Any I/O error.
     fn create(&self, path: &Path) -> io::Result<FileHandle>;
 
     /// Renames a file or directory, replacing any file that has the new name.
+    ///
+    /// # Errors
+    /// Any I/O error.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
 
     /// Removes a file.
@@ -38,6 +44,9 @@ pub trait Disk: Debug + Send + Sync + 'static {
     fn remove_dir_all(&self, path: &Path) -> io::Result<()>;
 
     /// Creates a directory and its missing ancestors.
+    ///
+    /// # Errors
+    /// Any I/O error.
     fn create_dir_all(&self, path: &Path) -> io::Result<()>;
 
     /// Lists a directory, sorted by name.
@@ -59,6 +68,9 @@ pub trait Disk: Debug + Send + Sync + 'static {
     fn lock(&self, path: &Path) -> io::Result<Box<dyn DiskLock>>;
 
     /// The number of bytes that this process can still write below `path`.
+    ///
+    /// # Errors
+    /// Any I/O error.
     fn available_bytes(&self, path: &Path) -> io::Result<u64>;
 }
 
@@ -83,12 +95,21 @@ pub trait DiskFile: Debug + Send + Sync {
     fn allocate(&self, length: u64) -> io::Result<()>;
 
     /// Truncates or grows the file.
+    ///
+    /// # Errors
+    /// Any I/O error.
     fn set_len(&self, length: u64) -> io::Result<()>;
 
     /// The length in bytes.
+    ///
+    /// # Errors
+    /// Any I/O error.
     fn len(&self) -> io::Result<u64>;
 
     /// Whether the length is 0.
+    ///
+    /// # Errors
+    /// Any I/O error.
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }

@@ -143,6 +143,9 @@ impl Identity {
     }
 
     /// Checks that a data directory belongs to this node, or writes this identity if it has none yet.
+    ///
+    /// # Errors
+    /// [`IdentityError`] says what differs.
     pub fn claim(&self, disk: &dyn Disk, data_dir: &Path) -> Result<(), IdentityError> {
         let path = data_dir.join(IDENTITY_FILE);
         let Some(found) = Self::load(disk, data_dir)? else {

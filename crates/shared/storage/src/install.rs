@@ -151,6 +151,9 @@ impl Incoming {
     }
 
     /// Starts or resumes one of [`Incoming::files`], at [`IncomingFile::offset`].
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn file(&self, expected: &ManifestFile) -> Result<IncomingFile, StorageError> {
         IncomingFile::resume(&*self.disk, &self.dir, expected, self.plan.start(&expected.name))
     }
@@ -360,6 +363,9 @@ impl Fetched {
     /// writer, but readers may continue. Reopen the ledger afterwards.
     ///
     /// Durable on return. A crash leaves the old recovery point or the new one.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn install(self, data_dir: &DataDir) -> Result<(), StorageError> {
         let Incoming { disk, ledger_dir, dir, plan, .. } = self.0;
         let mut current = plan.manifest.current;

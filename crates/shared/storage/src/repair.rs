@@ -88,6 +88,9 @@ impl Repair {
 
     /// Checks only what the copies change, which suffices if no other file is damaged. Returns
     /// [`Checked::Damaged`] if one is, or if a copy is wrong. `known` is the damage that the copies are for.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn check_copies(
         mut self,
         known: &[Finding],
@@ -145,6 +148,9 @@ impl Repair {
     }
 
     /// Checks every byte as it would be with the copies in place.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn check(mut self, leaf_check: LeafCheck<'_>) -> Result<Checked, StorageError> {
         let overlay = self.overlay();
         let mut report = check_ledger(&overlay, &overlay.dir, &self.identity, leaf_check)?;
@@ -218,6 +224,9 @@ impl Repair {
     }
 
     /// Removes this attempt's invalid copies, so that the next attempt does not reuse them.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn discard(self) -> Result<(), StorageError> {
         for file in &self.copied {
             let path = file.path(&self.copies_dir());
@@ -267,6 +276,9 @@ impl VerifiedRepair {
     }
 
     /// This node's newest checkpoint note of at most the checked size, if it has one.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn newest_note(&self) -> Result<Option<(TreeSize, Vec<u8>)>, StorageError> {
         let (size, _) = self.tree_head();
         let mut newest = None;
@@ -313,6 +325,9 @@ impl VerifiedRepair {
     ///
     /// Durable on return. An earlier crash leaves each path with the damaged file, its copy or no file.
     /// Unless it has the copy, the next start finds the damage and repairs it again.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn put_in_place(self) -> Result<Option<PathBuf>, StorageError> {
         let Repair { disk, data_dir, copied, local_findings, .. } = &self.0;
         let ledger = self.0.ledger_dir();

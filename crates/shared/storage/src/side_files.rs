@@ -45,6 +45,9 @@ impl SideFile {
     }
 
     /// The file's content in a data directory; `None` if it is absent or damaged.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn load(self, disk: &dyn Disk, data_dir: &Path) -> Result<Option<Vec<u8>>, StorageError> {
         match read_file(disk, &data_dir.join(self.name())) {
             Err(error) if error.is_damage() => Ok(None),

@@ -86,6 +86,9 @@ impl SnapshotDir {
     }
 
     /// The manifest's state dump, or what is wrong with that file.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn state(&self, manifest: &Manifest) -> Result<Result<DumpedState, Finding>, StorageError> {
         let Current { point, cursors, .. } = &manifest.current;
         let dump = point.dump.filter(|dump| Some(dump.position) == point.position);
@@ -153,12 +156,18 @@ impl SnapshotDir {
     }
 
     /// Makes the files' names durable, and then replaces the file in which the owner keeps the manifest.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn commit(&self, path: &Path, content: &[u8]) -> Result<(), StorageError> {
         sync_dirs(&*self.disk, &self.dir)?;
         replace_file(&*self.disk, path, content)
     }
 
     /// Removes all bytes that the manifest does not cover.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn trim(&self, manifest: Option<&Manifest>) -> Result<(), StorageError> {
         let evidence =
             list(&*self.disk, &self.dir)?.into_iter().map(|(file, bytes)| (file.relative(), bytes));

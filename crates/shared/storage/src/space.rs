@@ -10,6 +10,9 @@ use crate::error::{At, StorageError};
 pub const RESERVE_BYTES: u64 = 32 * 1024 * 1024;
 
 /// Checks that `bytes` fit below `path` in addition to the reserve.
+///
+/// # Errors
+/// [`StorageError::Full`] with the available and the needed bytes.
 pub fn ensure_space(disk: &dyn Disk, path: &Path, bytes: u64) -> Result<(), StorageError> {
     let available = disk.available_bytes(path).at("get the free space of", path)?;
     let needed = RESERVE_BYTES.saturating_add(bytes);

@@ -126,6 +126,12 @@ impl Connection {
         Self { stream: Guarded::new(stream, Some(guard)), info, slot, read: 0 }
     }
 
+    /// The client's address and identity.
+    #[must_use]
+    pub const fn info(&self) -> &ConnectionInfo {
+        &self.info
+    }
+
     /// A handle that can cut the connection.
     #[must_use]
     pub fn cutter(&self) -> Option<Cutter> {

@@ -54,6 +54,9 @@ pub struct CredentialsError {
 
 impl Credentials {
     /// Reads a chain, leaf first, and the key of the leaf (PKCS #8, PKCS #1 or SEC 1).
+    ///
+    /// # Errors
+    /// [`CredentialsError`] names the file.
     pub fn load(certificate_file: &Path, key_file: &Path) -> Result<Arc<Self>, CredentialsError> {
         Self::load_for(certificate_file, key_file, None)
     }

@@ -22,6 +22,9 @@ use super::trust::{Purpose, Refusal};
 /// The certificates that a majority has pinned, and the keys that bureaus have revoked.
 pub trait Pins: Send + Sync {
     /// Checks that the certificate with this SHA-256 may now call in the bureau's name. It must not block.
+    ///
+    /// # Errors
+    /// [`NotPinned`].
     fn check(&self, bureau: BureauNumber, certificate: Hash) -> Result<(), NotPinned>;
 
     /// Whether a certificate that its bureau's CA has issued may call. It is asked at the handshake, and

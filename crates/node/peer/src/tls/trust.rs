@@ -217,6 +217,9 @@ pub fn has_usable_key(ca_certificate: &[u8]) -> bool {
 
 impl Trust {
     /// Reads the CA certificates of a roster, and the `revocation_files` of each bureau.
+    ///
+    /// # Errors
+    /// [`TrustError`] names the trust domain or the file.
     pub fn new(
         roster: &Roster,
         revocation_files: &BTreeMap<BureauNumber, Vec<PathBuf>>,
@@ -226,6 +229,9 @@ impl Trust {
 
     /// Reads the CA certificates of a roster, and their revocation lists. The roster may be out of date, so a
     /// list whose CA it lacks is not an error, nor is a CA without a list: see [`Trust::revocation_remarks`].
+    ///
+    /// # Errors
+    /// [`TrustError`] names the trust domain or the file.
     pub fn with_lists(roster: &Roster, files: &ListFiles) -> Result<Arc<Self>, TrustError> {
         let trust = Self {
             bureaus: ArcSwap::default(),
@@ -316,6 +322,9 @@ impl Trust {
     /// 6).
     ///
     /// If a bureau has revocation lists, they must be unexpired and cover each certificate of the chain.
+    ///
+    /// # Errors
+    /// [`Refusal`].
     pub fn verify(
         &self,
         chain: &[CertificateDer<'_>],

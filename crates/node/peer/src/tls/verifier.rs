@@ -25,6 +25,7 @@ pub(super) struct ClientVerifier {
     algorithms: WebPkiSupportedAlgorithms,
 }
 
+/// Verifies that the server is the node that was called.
 #[derive(Debug)]
 pub(super) struct NodeVerifier {
     trust: Arc<Trust>,

@@ -95,6 +95,9 @@ impl Machine {
     }
 
     /// A machine at the recovery point of `files`, whose state is `ledger`.
+    ///
+    /// # Errors
+    /// If the Raft state of the recovery point cannot be decoded.
     pub fn at_recovery_point(ledger: Ledger, writer: Writer, files: View) -> Result<Self, CodecError> {
         let (position, membership) = decode_raft_state(&files.recovery_point().membership)?;
         Ok(Self::new(ledger, writer, files, position, membership))
@@ -119,6 +122,9 @@ impl Machine {
     }
 
     /// Verifies and applies the next entry. Readers do not see it yet.
+    ///
+    /// # Errors
+    /// [`ApplyError`].
     pub fn apply_entry(&mut self, RaftEntry { log_id, payload }: RaftEntry) -> Result<(), ApplyError> {
         match payload {
             RaftPayload::Normal(data) => {
@@ -139,6 +145,9 @@ impl Machine {
     }
 
     /// Applies the batch at `log_id`. The state machine decides, then its leaves are appended to the files.
+    ///
+    /// # Errors
+    /// [`ApplyError`].
     #[expect(clippy::panic_in_result_fn, reason = "the tree and the state must grow alike")]
     pub fn apply(&mut self, log_id: RaftLogId, batch: &VerifiedBatch) -> Result<Step, ApplyError> {
         let at =

@@ -153,6 +153,9 @@ fn replace_lost_log(
 
 /// Starts the log of a directory that was seeded from a backup. A node that may have voted before records
 /// that it has lost its votes, and so waits for all other members.
+///
+/// # Errors
+/// If the disk fails.
 pub fn begin_restored_log(
     data_dir: &DataDir,
     segment_bytes: u64,

@@ -343,6 +343,9 @@ fn open_once(
 
 /// The state to open the files with, unless it must be read from their full dump: `restored`, or else that of
 /// the object store, with its partial dump.
+///
+/// # Errors
+/// If the disk fails.
 pub fn resume(
     (data_dir, state_dir): (&DataDir, &StateDir),
     founding: &Founding,

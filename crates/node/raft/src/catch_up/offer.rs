@@ -84,6 +84,9 @@ impl Offer {
     }
 
     /// Decodes an offer without checking it.
+    ///
+    /// # Errors
+    /// If the bytes are not an offer.
     pub fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
         let mut reader = Reader::new(bytes);
         let manifest = reader.block()?.to_vec();

@@ -131,6 +131,9 @@ impl Entries {
     }
 
     /// Reads what [`Self::encode`] wrote.
+    ///
+    /// # Errors
+    /// If the bytes are not such a response.
     pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
         let mut reader = Reader::new(bytes);
         let mut response = Self {
@@ -164,6 +167,9 @@ impl Certified {
     }
 
     /// Reads what [`Self::encode`] wrote.
+    ///
+    /// # Errors
+    /// If the bytes are not a snapshot.
     pub fn decode(bytes: &[u8]) -> Result<Self, OfferError> {
         let mut reader = Reader::new(bytes);
         let roster = reader.block()?;

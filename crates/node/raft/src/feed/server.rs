@@ -70,6 +70,9 @@ impl FeedServer {
     }
 
     /// Responds to one request. Needs a tokio runtime.
+    ///
+    /// # Errors
+    /// [`FeedError`].
     pub async fn respond(&self, request: &[u8]) -> Result<Bytes, FeedError> {
         let request = Request::decode(request).map_err(|error| FeedError::Request(error.to_string()))?;
         self.node.view_or_last_known()?;

@@ -248,6 +248,9 @@ pub(crate) fn put_entry(bytes: &mut Vec<u8>, entry: &RaftEntry) {
 }
 
 /// Reads an entry that fills `bytes`; the batch stays a slice of them.
+///
+/// # Errors
+/// If the bytes are not an entry.
 pub fn decode_entry(bytes: &Bytes) -> Result<RaftEntry, CodecError> {
     let mut reader = Reader::new(bytes);
     match reader.u8()? {

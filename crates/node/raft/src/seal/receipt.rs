@@ -43,6 +43,9 @@ impl ProvenReceipt {
 }
 
 /// Assembles a receipt and verifies it. One that fails raises an alarm.
+///
+/// # Errors
+/// [`ReceiptError`].
 pub fn prove(
     (roster, verifier): (&Roster, &ReceiptVerifier),
     view: &LedgerView,

@@ -70,7 +70,12 @@ pub(crate) enum IndexKey {
     /// The first leaf whose record has this digest.
     Digest(Hash),
     /// The leaf of a record of a submission.
-    Submission { submitter: BureauNumber, request_id: RequestId, position: u32 },
+    Submission {
+        submitter: BureauNumber,
+        request_id: RequestId,
+        /// The record's position in it.
+        position: u32,
+    },
 }
 
 /// The secondary index of one node. Cheap to clone.

@@ -201,12 +201,18 @@ fn put_block(out: &mut Vec<u8>, put: impl FnOnce(&mut Vec<u8>)) -> Range<usize> 
 
 impl StateView {
     /// The root over the 4,096 buckets. It hashes the whole state, so it is computed in the background.
+    ///
+    /// # Errors
+    /// If the object store cannot be read.
     pub fn digest(&self) -> Result<Hash, StoreFault> {
         self.dump(&LedgerId([0; 32]), &mut |_| Ok(()))
     }
 
     /// Writes the full state dump, and returns the [`Self::digest`]. The dump is the title, the ledger ID,
     /// and for each bucket its object count (u32) and its leaf input. Equal states have equal dumps.
+    ///
+    /// # Errors
+    /// The first error of `out`, or a fault of the object store.
     pub fn dump<E: From<StoreFault>>(&self, ledger_id: &LedgerId, out: Sink<'_, E>) -> Result<Hash, E> {
         out(DUMP_TITLE)?;
         out(&ledger_id.0)?;

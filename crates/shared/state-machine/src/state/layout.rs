@@ -50,6 +50,9 @@ pub trait Layout: Sized {
     fn put(&self, out: &mut Vec<u8>);
 
     /// Reads the encoding from the front of `reader`.
+    ///
+    /// # Errors
+    /// [`LayoutError`] with the offset.
     fn take(reader: &mut Reader<'_>) -> Result<Self, LayoutError>;
 
     /// An estimate of the memory that the value owns outside itself.

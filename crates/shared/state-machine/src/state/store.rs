@@ -28,6 +28,9 @@ pub trait Store: Any + Debug + Send + Sync {
     /// Adds or replaces objects, which ascend by key, and returns the result. Atomic and durable.
     ///
     /// `upto` is the last entry that changed any of them. It is `None` for a part of a state dump.
+    ///
+    /// # Errors
+    /// [`StoreFault`].
     fn ingest(
         &self,
         objects: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>,
@@ -47,9 +50,15 @@ pub trait StoreSnapshot: Debug + Send + Sync {
     fn number(&self) -> u64;
 
     /// The value of a key.
+    ///
+    /// # Errors
+    /// [`StoreFault`].
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreFault>;
 
     /// Visits the keys that start with `prefix`.
+    ///
+    /// # Errors
+    /// [`StoreFault`].
     fn scan(&self, prefix: &[u8], visit: Visit<'_>) -> Result<(), StoreFault>;
 
     /// Calls `read` for each number below `count`, on as many threads as help to hide the disk's latency.

@@ -15,16 +15,10 @@ use crate::segment::{FrameScanner, SEGMENT_BYTES, SEGMENT_HEADER, SegmentHeader}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CheckpointFrame<'a> {
-    Note {
-        size: TreeSize,
-        note: &'a [u8],
-        signed_at: Option<SignedAt>,
-    },
+    /// A checkpoint note, with its tree size and when it was signed.
+    Note { size: TreeSize, note: &'a [u8], signed_at: Option<SignedAt> },
     /// The notes that cover this inclusive range of sizes are kept forever.
-    Pin {
-        first: TreeSize,
-        last: TreeSize,
-    },
+    Pin { first: TreeSize, last: TreeSize },
 }
 
 impl<'a> CheckpointFrame<'a> {

@@ -39,6 +39,9 @@ pub struct SnapshotWriter {
 
 impl SnapshotJob {
     /// Creates the dump's file. It will leave `reserve_bytes` of the disk free.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn begin(self, reserve_bytes: u64) -> Result<SnapshotWriter, StorageError> {
         let files = &self.shared.files;
         let header = self.point.dump_header();
@@ -144,6 +147,9 @@ impl View {
     }
 
     /// The dump of the pending snapshot, if that is at log index `at`.
+    ///
+    /// # Errors
+    /// If the dump cannot be opened.
     pub fn pending_dump(&self, at: LogIndex) -> Result<Option<DumpedState>, StorageError> {
         let Shared { files, ledger_id, .. } = &*self.shared;
         let dump = self.shared.pending_at(at).and_then(|point| point.dump);

@@ -65,6 +65,9 @@ impl View {
     }
 
     /// The newest full state dump of the recovery point that is intact. It reads every byte.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
     pub fn intact_dump(&self) -> Result<Option<DumpedState>, StorageError> {
         let files = &self.shared.files;
         let dump = self.recovery_point().dump;

@@ -14,7 +14,7 @@ use super::file::LedgerFile;
 use super::recovery_point::{BackgroundSync, RecoveryPointJob, RecoveryPointMeta};
 use super::shared::Shared;
 use super::state_dump::StateDump;
-use crate::error::StorageError;
+use crate::error::{Health, StorageError};
 use crate::frame::FrameKind;
 
 /// The number of unflushed bytes at which [`Writer::append`] returns a [`BackgroundSync`].
@@ -125,6 +125,12 @@ impl Writer {
     #[must_use]
     pub fn is_replaying(&self) -> bool {
         self.size() < self.replay_size
+    }
+
+    /// The first failure, if any.
+    #[must_use]
+    pub fn health(&self) -> &Health {
+        &self.shared.files.health
     }
 
     /// Prepares a recovery point to run off the apply thread. `dump` must encode the current state.

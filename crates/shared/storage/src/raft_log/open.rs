@@ -75,6 +75,9 @@ pub fn open(
 /// Each segment starts with the newest vote, intent and purge, which are durable before anything else in it.
 /// So only entries are missing. To use the log, purge it up to its first entry or the one before, which must
 /// be committed. Until then [`open`] refuses it.
+///
+/// # Errors
+/// If disk I/O fails.
 pub fn open_after_damage(
     disk: Arc<dyn Disk>,
     dir: &Path,

@@ -42,6 +42,7 @@ pub(super) struct Table {
     shares: Shares,
 }
 
+/// The dossiers of one kind.
 #[derive(Default)]
 struct Shelf {
     /// Ascending by leaf.

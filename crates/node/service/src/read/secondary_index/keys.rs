@@ -85,6 +85,7 @@ pub(super) const fn occurs_in(field: Field, group: KindGroup) -> bool {
     }
 }
 
+/// The keys of one database.
 #[derive(Clone, Copy)]
 pub(super) struct Keys {
     pub(super) secret: [u8; SECRET_BYTES],

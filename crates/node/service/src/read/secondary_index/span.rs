@@ -50,6 +50,7 @@ impl Children {
     }
 }
 
+/// What follows from the size of a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Layout {
     block_leaves: u32,

@@ -26,6 +26,7 @@ struct Stated {
     certificate: bool,
 }
 
+/// The fields of a stub that decide which flags are judged.
 #[derive(Clone, Copy)]
 struct StubFields {
     rules: RulesVersion,
