@@ -20,7 +20,6 @@
 //!   new ones change.
 
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
-#![expect(clippy::missing_errors_doc, reason = "a program only prints these errors")]
 
 mod appending;
 mod columnar;
