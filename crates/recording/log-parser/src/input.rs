@@ -30,8 +30,9 @@ const PACKED: [(&[u8], &str); 6] = [
 /// How HTML, XML and web archives begin, in lower case. Web applications often name such exports `.xls`.
 const MARKUP: [&str; 9] =
     ["<!doctype", "<html", "<head", "<meta", "<style", "<body", "<table", "<?xml", "mime-version:"];
-/// What a tar archive has at this place.
-const TAR: (usize, &[u8]) = (257, b"ustar");
+/// What a POSIX or a GNU tar archive has at [`TAR_OFFSET`]. No caller's text in a log has the NUL byte.
+const TAR: [&[u8]; 2] = [b"ustar\0", b"ustar  \0"];
+const TAR_OFFSET: usize = 257;
 /// First bytes of gzip data.
 const GZIP: &[u8] = b"\x1f\x8b";
 /// Bytes read ahead.
@@ -229,7 +230,7 @@ fn unpacked(file: File, bytes_read: &Arc<AtomicU64>) -> io::Result<Box<dyn BufRe
     if let Some((_, what)) = PACKED.iter().find(|(magic, _)| head.starts_with(magic)) {
         return Err(io::Error::new(ErrorKind::Unsupported, *what));
     }
-    if head.get(TAR.0..).is_some_and(|rest| rest.starts_with(TAR.1)) {
+    if head.get(TAR_OFFSET..).is_some_and(|rest| TAR.iter().any(|magic| rest.starts_with(magic))) {
         return Err(io::Error::new(
             ErrorKind::Unsupported,
             "a tar archive; extract it first: `tar -xf FILE`",

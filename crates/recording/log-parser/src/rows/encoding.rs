@@ -12,11 +12,21 @@ use crate::fields::LOST;
 use crate::mapping::Fault;
 
 impl Rows {
-    /// Checks every row, before any is returned. The later reading reports what cannot be read.
+    /// Checks every row, before any is returned. The invalid bytes may be in the header, or in another row than the
+    /// values that depend on the encoding. The later reading reports what cannot be read.
     pub(super) fn check_file_encoding(mut self) -> Result<(), FileError> {
+        let mut refusal = self.encoding_refusal();
+        let mut needs_encoding = false;
+
         while let Ok(Some(found)) = self.texts.advance() {
-            if found.is_ok() {
-                self.check_encoding()?;
+            if found.is_err() {
+                continue;
+            }
+
+            refusal = refusal.or_else(|| self.encoding_refusal());
+            needs_encoding = needs_encoding || self.needs_encoding();
+            if needs_encoding && let Some(refusal) = refusal {
+                return Err(refusal);
             }
         }
         Ok(())
@@ -24,19 +34,32 @@ impl Rows {
 
     /// Fails if the current row has invalid bytes, and its record depends on the encoding.
     pub(super) fn check_encoding(&self) -> Result<(), FileError> {
-        if !self.texts.is_garbled || self.is_encoding_known() {
-            return Ok(());
+        self.encoding_refusal().filter(|_| self.needs_encoding()).map_or(Ok(()), Err)
+    }
+
+    /// The refusal of the file, if the current row has invalid bytes that no damage explains.
+    fn encoding_refusal(&self) -> Option<FileError> {
+        if !self.texts.is_garbled || self.is_encoding_known() || self.is_other_output() {
+            return None;
         }
 
-        let is_other_output = self.is_in_other_stream() || self.matches_remark();
         let is_damaged =
             self.texts.holes.is_before || self.ends_within_character() || self.check_one_row().is_err();
-        let needs_encoding = self.fields().is_ok_and(|fields| !fields.are_ascii(self.mapping.fields()));
-        if is_other_output || is_damaged || !needs_encoding {
-            return Ok(());
-        }
+        (!is_damaged).then(|| FileError::Encoding {
+            file: self.file.clone(),
+            at: self.texts.at,
+            what: self.encoding_fault(),
+        })
+    }
 
-        Err(FileError::Encoding { file: self.file.clone(), at: self.texts.at, what: self.encoding_fault() })
+    /// Whether the current row could give another record in another encoding.
+    fn needs_encoding(&self) -> bool {
+        let may_differ = !self.texts.text().is_ascii() && !self.is_other_output();
+        may_differ && self.fields().is_ok_and(|fields| !fields.are_ascii(self.mapping.fields()))
+    }
+
+    fn is_other_output(&self) -> bool {
+        self.is_in_other_stream() || self.matches_remark()
     }
 
     /// As [`Self::record`], for a row with invalid bytes.

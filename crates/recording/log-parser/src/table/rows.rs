@@ -46,8 +46,18 @@ impl<'a> Rows<'a> {
         if cells.len() > CELLS_MAX {
             return Err(format!("line {line} has more than {CELLS_MAX} cells: remove the unused columns"));
         }
-        Ok(cells.map(|cell| spelling::text(&String::from_utf8_lossy(cell)).into_owned()).collect())
+
+        let cells: Vec<_> = cells.map(String::from_utf8_lossy).collect();
+        if cells.iter().any(|cell| has_unread_quote(cell)) {
+            return Err(format!("line {line} has a tab or a wide space before a quote: remove that space"));
+        }
+        Ok(cells.iter().map(|cell| spelling::text(cell).into_owned()).collect())
     }
+}
+
+/// Only plain spaces may precede an opening quote. After other space, the quotes would become part of the value.
+fn has_unread_quote(cell: &str) -> bool {
+    cell.trim_start().starts_with('"') && !cell.trim_start_matches(' ').starts_with('"')
 }
 
 impl Iterator for Rows<'_> {

@@ -447,3 +447,37 @@ fn a_gbk_word_is_not_read_as_utf_8_in_a_short_file() {
     let csv = b"id,day,ok,note\n\xcf\xb5\xcd\xb3,0,yes,\xcd\xf5\n";
     assert!(refusal(csv, CSV).contains(SET_ENCODING));
 }
+
+/// Only an unmapped cell shows that this file is GBK, and it is in another row or in the header.
+#[test]
+fn invalid_bytes_anywhere_refuse_a_file_whose_mapped_values_depend_on_the_encoding() {
+    for log in [
+        "id,day,ok,note\n系统,0,yes,\na,0,yes,王\n",
+        "id,day,ok,note\na,0,yes,王\n系统,0,yes,\n",
+        "id,day,ok,备注\n系统,0,yes,\n",
+    ] {
+        assert!(refusal(&in_gbk(log), CSV).contains(SET_ENCODING), "{log}");
+    }
+}
+
+/// A tar archive has `ustar` and a NUL byte at offset 257. A caller can put the word there.
+#[test]
+fn a_log_is_not_taken_for_a_tar_archive_because_of_a_word() {
+    let log = format!("{:<256}mustard\n", "a,0,yes,");
+    let mapping = text_mapping("").replace("row_bytes_max = 64", "");
+    assert!(matches!(&read_as("log", log.as_bytes(), &mapping)[..], [Ok(_)]));
+
+    for magic in ["ustar\0", "ustar  \0"] {
+        let archive = format!("{:\0<257}{magic}", "log");
+        assert!(refusal(archive.as_bytes(), &mapping).contains("a tar archive"));
+    }
+}
+
+#[test]
+fn a_table_with_other_space_before_a_quote_is_refused() {
+    for space in ["\t", "\u{3000}"] {
+        let file = format!("name,title\na,{space}\"b\"\n");
+        let error = muniment_log_parser::Table::parse(file.as_bytes(), &["name", "title"]).err().unwrap();
+        assert!(error.contains("line 2"), "{error}");
+    }
+}
