@@ -4,7 +4,7 @@ use bytes::Bytes;
 use muniment_core::digest::{record_digest, record_digests};
 use muniment_core::record::NewRecord;
 use muniment_core::record::SCHEMA_VERSION;
-use muniment_core::{Blind, Hash, RequestId, record, v1};
+use muniment_core::{Blind, Condition, Hash, RequestId, TreeSize, record, v1};
 
 use crate::client::Client;
 use crate::error::Error;
@@ -29,6 +29,23 @@ pub struct Batch {
     pub records: Vec<NewRecord>,
     /// Their digests.
     pub digests: Vec<Hash>,
+}
+
+impl Prepared {
+    /// Makes a decision conditional: the ledger refuses it with `CONDITION_FAILED` if a record beyond `size` has
+    /// changed its grant, entry, licence or case. Take `size` from the header of the read on which it rests.
+    #[must_use]
+    pub fn if_unchanged_since(self, size: TreeSize) -> Self {
+        Self { request_id: self.request_id.with_condition(Condition::UnchangedSince(size)), ..self }
+    }
+}
+
+impl Batch {
+    /// As [`Prepared::if_unchanged_since`], for each record. They do not count as changes for each other.
+    #[must_use]
+    pub fn if_unchanged_since(self, size: TreeSize) -> Self {
+        Self { request_id: self.request_id.with_condition(Condition::UnchangedSince(size)), ..self }
+    }
 }
 
 impl Client {

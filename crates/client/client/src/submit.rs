@@ -88,6 +88,9 @@ impl Client {
                 // The last four bytes may be a mark that keeps the ledger from appending a repeat.
                 let mut request_id = self.request_id()?;
                 request_id.0[12..].copy_from_slice(&prepared.request_id.0[12..]);
+                if let Some(condition) = prepared.request_id.condition() {
+                    request_id = request_id.with_condition(condition);
+                }
 
                 let renewed = Prepared { request_id, ..prepared.clone() };
                 let submitted = Box::pin(self.submit_once(&renewed, wait_for)).await?;

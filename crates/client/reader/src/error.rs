@@ -2,7 +2,7 @@
 
 use std::io;
 
-use muniment_client::{Class, QueryError};
+use muniment_client::{Class, LedgerRecord, QueryError};
 use muniment_core::{LeafIndex, Reason, RulesVersion};
 use muniment_io::UsageError;
 
@@ -40,6 +40,13 @@ pub enum Error {
         /// The ledger's version.
         in_force: RulesVersion,
     },
+    /// This record has changed what a decision is about, after its author read it.
+    #[error(
+        "nothing was written, because {} came first. Read it with `muniment record get {}`, and decide again",
+        crate::read_point::describe(.0),
+        .0.leaf
+    )]
+    Changed(Box<LedgerRecord>),
     /// A member's records are not what the rules allow.
     #[error("{0}")]
     Inconsistent(String),
@@ -69,6 +76,7 @@ impl Error {
             Self::Refuted(error) => error.class(),
             Self::During(_, error) => error.class(),
             Self::Usage(_) | Self::OldRules { .. } => Class::Malformed,
+            Self::Changed(_) => Class::Conflict,
             Self::WronglyWithheld(_) => Class::Tampered,
             Self::NewerRules(..)
             | Self::Inconsistent(_)

@@ -9,8 +9,8 @@ use muniment_core::{LeafIndex, RulesVersion, UnixMillis, v1};
 use muniment_findings::{Case, CaseState, Evaluator, FindingType};
 use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console, now};
-use muniment_reader::require_rules;
 use muniment_reader::words::time;
+use muniment_reader::{ReadPoint, require_rules};
 use serde_json::Value;
 
 use super::finding::one_of;
@@ -132,13 +132,17 @@ pub(crate) async fn run(
     match command {
         CaseCommand::List(arguments) => Box::pin(list(connection, client, &arguments)).await,
         CaseCommand::Show(arguments) => Box::pin(show(connection, client, &arguments)).await,
-        CaseCommand::Open(arguments) => Box::pin(open(client, &mut evaluator().await?, arguments)).await,
+        CaseCommand::Open(arguments) => {
+            let read_point = ReadPoint::read(client, stale::freshness()).await?;
+            Box::pin(open(client, read_point, &mut evaluator().await?, arguments)).await
+        }
         CaseCommand::Close(CloseArguments { case, outcome, text, corrections_until, output }) => {
+            let read_point = ReadPoint::read(client, stale::freshness()).await?;
             let mut evaluator = evaluator().await?;
             let (record, uncovered) = evaluator
                 .closing(LeafIndex(case), (outcome, text.clone()), corrections_until.map(LeafIndex))
                 .await?;
-            write(client, &follow_up::prepare(client, record, "--text", &text)?, output).await?;
+            write(client, read_point, &follow_up::prepare(client, record, "--text", &text)?, output).await?;
             for leaf in uncovered {
                 console::note(format_args!(
                     "leaf {leaf} is upheld without some corrections: they came later, or are too many"
@@ -222,6 +226,7 @@ async fn show(connection: &Connection, client: &Client, arguments: &ShowArgument
 
 async fn open(
     client: &Client,
+    read_point: ReadPoint,
     evaluator: &mut Evaluator<'_>,
     arguments: OpenArguments,
 ) -> anyhow::Result<()> {
@@ -238,15 +243,20 @@ async fn open(
         record.supervisor = follow_up::own_bureau(client)?.0;
     }
 
-    write(client, &follow_up::prepare(client, record, "--ground", &ground.text)?, output).await?;
+    write(client, read_point, &follow_up::prepare(client, record, "--ground", &ground.text)?, output).await?;
     if is_party {
         console::note("your bureau is a party to these records, so its closing will change no finding")?;
     }
     Ok(())
 }
 
-async fn write(client: &Client, record: &Prepared, output: OutputFormat) -> anyhow::Result<()> {
-    let (leaf, submission) = follow_up::submit(client, record).await?;
+async fn write(
+    client: &Client,
+    read_point: ReadPoint,
+    record: &Prepared,
+    output: OutputFormat,
+) -> anyhow::Result<()> {
+    let (leaf, submission) = follow_up::submit(client, read_point, record).await?;
     print_leaf(output, leaf)?;
     submission.confirm()
 }

@@ -8,8 +8,9 @@ use muniment_core::v1::{Actor, Record, Time};
 use muniment_core::{BureauNumber, LeafIndex, Verdict};
 use muniment_io::{UsageError, console, now};
 use muniment_proto::submission::Level;
+use muniment_reader::ReadPoint;
 
-use super::submission::{Origin, Submission};
+use super::submission::{Origin, Submission, guarded};
 
 /// The context's bureau.
 pub(super) fn own_bureau(client: &Client) -> Result<BureauNumber, UsageError> {
@@ -43,8 +44,15 @@ pub(super) fn prepare(client: &Client, record: Record, option: &str, text: &str)
 }
 
 /// Waits until the record is cosigned, so that the next command's answer has it.
-pub(super) async fn submit(client: &Client, record: &Prepared) -> anyhow::Result<(LeafIndex, Submission)> {
-    let submission = Box::pin(Submission::send(client, record, Origin::Undated, Level::Cosigned)).await?;
+pub(super) async fn submit(
+    client: &Client,
+    read_point: ReadPoint,
+    record: &Prepared,
+) -> anyhow::Result<(LeafIndex, Submission)> {
+    let record = Prepared { request_id: read_point.condition(record.request_id), ..record.clone() };
+    let send = Box::pin(Submission::send(client, &record, Origin::Undated, Level::Cosigned));
+
+    let submission = guarded(client, read_point, &record, send).await?;
     let place = submission.submitted.place.context("the response has no leaf index")?;
 
     if place.verdict != Verdict::NONE {

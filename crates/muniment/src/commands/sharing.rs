@@ -20,7 +20,7 @@ use serde_json::Value;
 use super::long_list::LongList;
 use super::record::{Outcome, OutcomeJson, submit_prepared};
 use super::stale;
-use super::submission::Origin;
+use super::submission::{Origin, guarded};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::proto_json;
@@ -61,9 +61,20 @@ impl Writing {
         sharing: &Sharing<'_>,
         noun: &str,
         draft: Draft,
-        mut lines: Lines,
+        lines: Lines,
     ) -> anyhow::Result<Exit> {
-        let prepared = draft.prepare(sharing.client)?;
+        Ok(Box::pin(self.write_leaf(sharing, noun, draft, lines)).await?.0)
+    }
+
+    /// As [`Self::write`], with the leaf that was written.
+    pub(super) async fn write_leaf(
+        &self,
+        sharing: &Sharing<'_>,
+        noun: &str,
+        draft: Draft,
+        mut lines: Lines,
+    ) -> anyhow::Result<(Exit, Option<LeafIndex>)> {
+        let prepared = draft.prepare(sharing.client, sharing.read_point)?;
         let Draft { record, warnings, if_repeated, is_dated } = draft;
         let mut warnings = warnings.into_texts();
 
@@ -88,11 +99,15 @@ impl Writing {
         };
 
         if self.dry_run {
-            return print("nothing, because this is a dry run".to_owned(), &record, None).map(|()| Exit::Ok);
+            print("nothing, because this is a dry run".to_owned(), &record, None)?;
+            return Ok((Exit::Ok, None));
         }
 
+        let mut leaf = None;
         let print_result = |Outcome { submission, lines: result, json }: &Outcome<'_>| {
             let place = submission.submitted.place;
+            leaf = place.map(|place| place.leaf);
+
             if let Some(refusal) = if_repeated.filter(|_| place.is_none()) {
                 return Err(RefusalKind::Conflict.because(refusal).into());
             }
@@ -115,8 +130,10 @@ impl Writing {
 
         let origin = if is_dated { Origin::Dated } else { Origin::Undated };
         let receipt = self.receipt.as_deref();
-        Box::pin(submit_prepared(sharing.client, &prepared, origin, Level::Cosigned, receipt, print_result))
-            .await
+        let submit =
+            submit_prepared(sharing.client, &prepared, origin, Level::Cosigned, receipt, print_result);
+        let exit = guarded(sharing.client, sharing.read_point, &prepared, Box::pin(submit)).await?;
+        Ok((exit, leaf))
     }
 }
 

@@ -5,6 +5,7 @@
 //!
 //! Approvals and the bindings and revocations of keys do not need this: the rules count each only once.
 
+mod guarded;
 mod intent;
 mod unconfirmed;
 
@@ -15,6 +16,7 @@ use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 
+pub(super) use self::guarded::guarded;
 use self::intent::Intent;
 pub(super) use self::intent::Origin;
 use self::unconfirmed::Unconfirmed;
@@ -55,7 +57,8 @@ impl Submission {
             Ok(submitted) => submitted,
             Err(error) => {
                 // Only the rules' refusal shows that an earlier attempt has failed too.
-                let is_refused = error.reason() == Some(Reason::DecisionRefused);
+                let is_refused =
+                    matches!(error.reason(), Some(Reason::DecisionRefused | Reason::ConditionFailed));
                 if is_refused || !is_resent && wrote_nothing(&error) {
                     saved.forget()?;
                 }

@@ -183,6 +183,17 @@ pub(crate) fn check_clock(service: &Service, id: RequestId) -> ApiResult<()> {
     Ok(())
 }
 
+/// Refuses a condition that the rules in force would not judge.
+fn check_condition(service: &Service, id: RequestId) -> ApiResult<()> {
+    if id.is_uuid_v7() || id.is_valid_under(service.node.view()?.state.head().rules) {
+        return Ok(());
+    }
+
+    let detail =
+        "states a condition, which needs rules version 6: every bureau runs `muniment cluster upgrade` first";
+    Err(FieldError::invalid("request_id", detail).into())
+}
+
 /// Whether a request ID is so old that it may have expired by the time it is applied.
 pub(crate) fn may_expire(service: &Service, id: RequestId) -> bool {
     id.time().0.saturating_add(REQUEST_ID_WINDOW_MS / 2) < ledger_time(service).0
@@ -191,6 +202,8 @@ pub(crate) fn may_expire(service: &Service, id: RequestId) -> bool {
 /// Decides who signs the admission of decoded records: this node for its own bureau's clients, otherwise the
 /// client. Fails with ATTRIBUTION_REQUIRED or BAD_SIGNATURE.
 pub(crate) fn admit(service: &Service, caller: &Caller, candidates: Candidates) -> ApiResult<Admitted> {
+    candidates.submissions.iter().try_for_each(|(id, _)| check_condition(service, *id))?;
+
     let wait = match candidates.wait_for {
         Level::Committed => Wait::Committed,
         Level::Cosigned if candidates.is_unary => Wait::CosignedOnly,

@@ -27,6 +27,8 @@ use std::sync::Arc;
 
 use muniment_client::Client;
 use muniment_core::UnixMillis;
+use muniment_proto::header::Freshness;
+use muniment_reader::ReadPoint;
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
@@ -54,6 +56,7 @@ pub(crate) async fn run(
     observer: Arc<dyn Observer>,
 ) -> Result<Report, ImportError> {
     let exported = ExportTime::admit(dir, &job)?;
+    let read_point = ReadPoint::of(&client.parties(Freshness::Linearizable).await?);
     let issuers = Issuers::read(client).await?;
     let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers));
     let known = registry.read(client, |records| observer.progress(Progress::Reading(records))).await?;
@@ -81,6 +84,7 @@ pub(crate) async fn run(
 
     let writer = Writer {
         client,
+        read_point,
         problems: &problems,
         strict,
         report: Report::default(),

@@ -1,10 +1,10 @@
 //! A record that is ready for review.
 
 use muniment_client::{Client, LedgerRecord, Prepared};
-use muniment_core::BureauNumber;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Record, Role, Time, Visibility};
-use muniment_state_machine::rules::for_sole_report;
+use muniment_core::{BureauNumber, Condition, Nature, record};
+use muniment_reader::ReadPoint;
 
 use crate::RefusalKind::Invalid;
 use crate::{Result, Sharing, Warnings};
@@ -24,11 +24,16 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// Completes and checks the record, and gives it a request ID.
-    pub fn prepare(&self, client: &Client) -> Result<Prepared> {
+    /// Completes and checks the record, and gives it a request ID with its condition.
+    pub fn prepare(&self, client: &Client, read_point: ReadPoint) -> Result<Prepared> {
         let mut prepared = client.prepare(self.record.clone())?;
+        let is_decision =
+            record::kind(&self.record).is_some_and(|kind| kind.row().nature == Nature::Decision);
+
         if self.if_repeated.is_some() {
-            prepared.request_id = for_sole_report(prepared.request_id);
+            prepared.request_id = prepared.request_id.with_condition(Condition::FreeExchange);
+        } else if is_decision {
+            prepared.request_id = read_point.condition(prepared.request_id);
         }
         Ok(prepared)
     }

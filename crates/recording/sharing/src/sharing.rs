@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_proto::header::Freshness;
-use muniment_reader::{Bureaus, Parties};
+use muniment_reader::{Bureaus, Parties, ReadPoint};
 
 use crate::RefusalKind::{Invalid, NotPermitted};
 use crate::{RefusalCode, Result};
@@ -21,6 +21,8 @@ pub struct Sharing<'a> {
     pub bureaus: Bureaus,
     /// Who owns which name.
     pub parties: Parties,
+    /// The ledger before all further reads. A draft must not overwrite what has changed since.
+    pub read_point: ReadPoint,
     /// The time of present states, and of drafts.
     pub now: UnixMillis,
     /// Whether to accept a full `SCHEME:VALUE` that no party list or readable catalogue entry has.
@@ -31,11 +33,15 @@ pub struct Sharing<'a> {
 impl<'a> Sharing<'a> {
     /// Reads the names.
     pub async fn open(client: &'a Client, freshness: Freshness) -> Result<Self> {
+        let bureaus = Box::pin(Bureaus::read(client, freshness)).await?;
+        let listed = Box::pin(client.parties(freshness)).await?;
+
         Ok(Self {
             client,
             freshness,
-            bureaus: Box::pin(Bureaus::read(client, freshness)).await?,
-            parties: Box::pin(Parties::read(client, freshness)).await?,
+            bureaus,
+            read_point: ReadPoint::of(&listed),
+            parties: Parties::of_list(listed),
             now: muniment_io::now(),
             accepts_unlisted: false,
             incomplete_bureaus: OnceLock::new(),

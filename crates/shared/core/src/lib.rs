@@ -83,6 +83,7 @@ mod records {
     pub mod admission;
     pub mod batch;
     pub mod canonical;
+    pub(crate) mod condition;
     pub mod digest;
     pub mod follow_up;
     pub mod grant_index;
@@ -132,6 +133,7 @@ pub use numbers::{
 pub use queries::{answer, question};
 pub use reason::Reason;
 pub use record::RecordError;
+pub use records::condition::Condition;
 pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{

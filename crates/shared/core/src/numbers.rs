@@ -152,6 +152,8 @@ impl RulesVersion {
     pub const UNSTATED_LIMITS: Self = Self(6);
     /// The first version under which a licence raises flags only if its issuer's name has an owner.
     pub const OWNED_ISSUERS: Self = Self(6);
+    /// The first version under which a decision can depend on its object being unchanged.
+    pub const CONDITIONS: Self = Self(6);
     /// The newest version that this build knows.
     pub const NEWEST: Self = Self(6);
 

@@ -99,6 +99,8 @@ reasons! {
     33 Damaged "DAMAGED",
     /// A bug in this build.
     34 Internal "INTERNAL",
+    /// The condition in the request ID does not hold.
+    35 ConditionFailed "CONDITION_FAILED",
 }
 
 impl std::fmt::Display for Reason {

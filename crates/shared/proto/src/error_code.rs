@@ -68,7 +68,8 @@ pub const fn code_of(reason: Reason) -> Code {
         | Reason::Expired
         | Reason::ClientClock
         | Reason::UnsafeMembershipChange
-        | Reason::DecisionRefused => Code::FailedPrecondition,
+        | Reason::DecisionRefused
+        | Reason::ConditionFailed => Code::FailedPrecondition,
         Reason::BadSignature | Reason::AttributionRequired | Reason::NotPermitted => Code::PermissionDenied,
         Reason::RequestIdReused => Code::AlreadyExists,
         Reason::RateLimited => Code::ResourceExhausted,
@@ -112,6 +113,7 @@ pub const fn written_of(reason: Reason) -> Written {
         | Reason::InvalidRecord
         | Reason::InvalidIdentifier
         | Reason::DecisionRefused
+        | Reason::ConditionFailed
         | Reason::NotPermitted
         | Reason::NotFound
         | Reason::InvalidRequest
@@ -153,6 +155,7 @@ pub const fn retry_of(reason: Reason) -> Retry {
         | Reason::InvalidRecord
         | Reason::InvalidIdentifier
         | Reason::DecisionRefused
+        | Reason::ConditionFailed
         | Reason::NotPermitted
         | Reason::NotFound
         | Reason::InvalidRequest

@@ -3,21 +3,26 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use muniment_core::{Blind, BureauNumber, Hash, LeafIndex, LedgerId, NodeId, Reason, RequestId, TreeSize};
+use muniment_core::{
+    Blind, BureauNumber, Hash, LeafIndex, LedgerId, NodeId, Reason, RequestId, RulesVersion, TreeSize,
+};
 
 use crate::field_error::FieldError;
 
 /// The request ID of a write.
 ///
 /// # Errors
-/// REQUEST_ID_REQUIRED if it is empty or not a UUIDv7. INVALID_REQUEST if it has the wrong length.
+/// REQUEST_ID_REQUIRED if it is empty, or is no UUIDv7 and states no condition. INVALID_REQUEST if it has the wrong length.
 pub fn request_id(field: &str, bytes: &[u8]) -> Result<RequestId, FieldError> {
     let required = "is not a UUIDv7: generate one for each submission, and keep it for retries";
     if bytes.is_empty() {
         return Err(FieldError::new(Reason::RequestIdRequired, field, required));
     }
     let id = RequestId(array(field, bytes)?);
-    if id.is_uuid_v7() { Ok(id) } else { Err(FieldError::new(Reason::RequestIdRequired, field, required)) }
+    if !id.is_valid_under(RulesVersion::NEWEST) {
+        return Err(FieldError::new(Reason::RequestIdRequired, field, required));
+    }
+    Ok(id)
 }
 
 /// A record's blind.

@@ -4,6 +4,7 @@
 
 mod admission;
 mod commit;
+mod guard;
 mod snapshot;
 
 use muniment_core::batch::{BatchHeader, SealMark};

@@ -45,6 +45,7 @@ pub mod replay;
 pub mod rules;
 mod side;
 pub mod state;
+mod subject;
 mod verify;
 
 pub use applied::{
@@ -66,4 +67,5 @@ pub use packed_terms::PackedTerms;
 pub use state::dump::{Keep, RestoreError};
 pub use state::store::StoreFault;
 pub use state::{LedgerState, Reading, StateView};
+pub use subject::{Party, Subject, only_restricts};
 pub use verify::{DecodedBatch, VerifiedBatch, VerifiedPart, VerifyContext, verify_batch};

@@ -30,6 +30,10 @@ impl Owners {
         owners
     }
 
+    pub(crate) const fn names(&self) -> &Names {
+        &self.names
+    }
+
     /// The bureau that owns a name, and so may act and read under it.
     #[must_use]
     pub fn owner(&self, name: &str) -> Option<BureauNumber> {

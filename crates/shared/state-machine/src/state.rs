@@ -14,6 +14,7 @@ pub mod entities;
 pub mod exchanges;
 pub mod history;
 mod journal;
+pub mod last_change;
 pub mod layout;
 pub mod licence_terms;
 mod loaded;

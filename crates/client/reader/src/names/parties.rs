@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, RulesVersion};
 use muniment_proto::header::Freshness;
-use muniment_proto::v1::BureauParties;
+use muniment_proto::v1::{BureauParties, ListPartiesResponse};
 use muniment_state_machine::Owners;
 
 use crate::Result;
@@ -22,8 +22,13 @@ pub struct Parties {
 impl Parties {
     /// Asks one member.
     pub async fn read(client: &Client, freshness: Freshness) -> Result<Self> {
-        let found = Box::pin(client.parties(freshness)).await?;
-        Ok(Self::new(found.rules >= RulesVersion::PARTIES.0.into(), found.bureaus))
+        Ok(Self::of_list(Box::pin(client.parties(freshness)).await?))
+    }
+
+    /// From a member's response.
+    #[must_use]
+    pub fn of_list(listed: ListPartiesResponse) -> Self {
+        Self::new(listed.rules >= RulesVersion::PARTIES.0.into(), listed.bureaus)
     }
 
     /// From the bureaus as `ListParties` gives them.

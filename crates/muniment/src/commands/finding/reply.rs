@@ -1,16 +1,17 @@
 //! `muniment finding accept`, `explain` and `deny`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, bail};
 use clap::{ArgGroup, Args};
 use muniment_client::Client;
 use muniment_core::follow_up::Answer;
+use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, RulesVersion};
 use muniment_findings::{Draft, Replying};
 use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console};
-use muniment_reader::require_rules;
+use muniment_reader::{ReadPoint, require_rules};
 use serde::Serialize;
 
 use super::{Filters, note_cases};
@@ -78,6 +79,7 @@ pub(super) async fn run(
     let bureau = follow_up::own_bureau(client)?;
     let period = filters.period()?;
     require_rules(client, RulesVersion::FOLLOW_UP).await?;
+    let read_point = ReadPoint::read(client, stale::freshness()).await?;
 
     let source =
         Reading::open(connection, stale::reported(client, false), &arguments.store, Need::Current).await?;
@@ -105,12 +107,18 @@ pub(super) async fn run(
 
     let mut rows = Rows::new(&["reply", "answer", "type", "count", "leaves"]);
     let mut submissions = Vec::new();
+    // A record with findings of several types gets a reply to each.
+    let mut read_points = BTreeMap::new();
     for (done, (draft, record)) in drafts.iter().zip(&records).enumerate() {
         let leaf = if dry_run {
             None
         } else {
             let written = || format!("{done} of {} replies were written", records.len());
-            let (leaf, mut submission) = follow_up::submit(client, record).await.with_context(written)?;
+            let point = read_points.entry(target(draft)).or_insert(read_point);
+            let (leaf, mut submission) =
+                follow_up::submit(client, *point, record).await.with_context(written)?;
+            *point = point.after(leaf);
+
             submission.close();
             submissions.push(submission);
             Some(leaf)
@@ -132,6 +140,11 @@ pub(super) async fn run(
     }
     note_cases(&evaluator.awaiting_cases(), bureau, &Vec::from_iter(leaves))?;
     Ok(Exit::Ok)
+}
+
+fn target(draft: &Draft) -> Option<u64> {
+    let Some(Body::Annotated(reply)) = &draft.record.body else { return None };
+    reply.target.map(|target| target.index)
 }
 
 fn cells(leaf: Option<LeafIndex>, answer: Answer, Draft { kind, leaves, .. }: &Draft) -> Vec<String> {

@@ -18,7 +18,7 @@ use super::state::consent;
 use super::unquoted::Unquoted;
 use crate::commands::follow_up::one_line;
 use crate::commands::sharing::{Lines, Starting, Writing, either_flag, open, words};
-use crate::commands::submission::{Origin, Submission};
+use crate::commands::submission::{Origin, Submission, guarded};
 use crate::commands::{query, tag};
 use crate::exit::Exit;
 use crate::time_input::{validity_end, validity_start};
@@ -220,18 +220,18 @@ async fn write_all(
     let first = drafts.next().context("nothing was drafted")?;
 
     let lines = [drafted(sharing, &first), more_lines].concat();
-    let exit = writing.write(sharing, "leaf", first, lines).await?;
-    if writing.dry_run || exit == Exit::Interrupted {
-        return Ok(exit);
-    }
+    let (exit, leaf) = Box::pin(writing.write_leaf(sharing, "leaf", first, lines)).await?;
+    let Some(leaf) = leaf else { return Ok(exit) };
 
+    let client = sharing.client;
+    let mut read_point = sharing.read_point.after(leaf);
     for draft in drafts {
-        let prepared = sharing.client.prepare(draft.record).context(INCOMPLETE)?;
-        let sent =
-            Box::pin(Submission::send(sharing.client, &prepared, Origin::Undated, Level::Cosigned)).await;
-        let submission = sent.context(INCOMPLETE)?;
+        let prepared = draft.prepare(client, read_point).context(INCOMPLETE)?;
+        let send = Box::pin(Submission::send(client, &prepared, Origin::Undated, Level::Cosigned));
+        let submission = guarded(client, read_point, &prepared, send).await.context(INCOMPLETE)?;
 
         if let Some(place) = submission.submitted.place {
+            read_point = read_point.after(place.leaf);
             console::note(format_args!("note: also recorded leaf {}", place.leaf))?;
         }
         submission.confirm()?;

@@ -13,6 +13,7 @@ use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_core::{Kind, Reason, UnixMillis, record};
 use muniment_proto::submission::Level;
+use muniment_reader::ReadPoint;
 use parking_lot::Mutex;
 use tokio::sync::mpsc::{Receiver, Sender};
 
@@ -38,6 +39,8 @@ const TAKEN_FIELD: &str = "licence_issued.licence";
 const TAKEN: &str = "the ledger has this issuer's number from another bureau, or from an import that ran at the \
      same time; import the row again, and if that persists, have the issuer put on your bureau's party \
      list";
+const CHANGED: &str = "a command or an import that ran at the same time has changed this licence; look at it with \
+     `muniment licence show`, and import the row again if it still holds";
 
 #[derive(Default)]
 struct Batch {
@@ -80,6 +83,8 @@ pub(super) fn plan_batches(
 
 pub(super) struct Writer<'a> {
     pub(super) client: &'a Client,
+    /// The ledger before its licences were read.
+    pub(super) read_point: ReadPoint,
     pub(super) problems: &'a Mutex<Problems>,
     pub(super) strict: bool,
     pub(super) report: Report,
@@ -93,7 +98,7 @@ impl Writer<'_> {
         mut batches: Receiver<Vec<Plan>>,
         progress: impl Fn(u64),
     ) -> Result<(Report, UnixMillis), ImportError> {
-        let Self { client, strict, .. } = self;
+        let Self { client, read_point, strict, .. } = self;
         let submit = move |mut plans: Vec<Plan>| async move {
             // A strict import writes only the licences before its first conflict.
             if let Some(first) = plans.iter().position(|plan| strict && plan.has_conflict()) {
@@ -101,7 +106,7 @@ impl Writer<'_> {
                 plans[first].records.clear();
             }
 
-            let results = Box::pin(send_in_order(client, &mut plans)).await;
+            let results = Box::pin(send_in_order(client, read_point, &mut plans)).await;
             (plans, results)
         };
 
@@ -165,6 +170,10 @@ impl Writer<'_> {
                     self.report.conflicts += 1;
                     self.reject(row, conflict, &written)?;
                 }
+                (_, Some(error)) if error.reason() == Some(Reason::ConditionFailed) => {
+                    self.report.conflicts += 1;
+                    self.reject(row, format_args!("conflict: {CHANGED}"), &written)?;
+                }
                 (_, Some(error)) if error.to_string().contains(TAKEN_FIELD) => {
                     self.report.conflicts += 1;
                     self.reject(row, format_args!("conflict: {TAKEN}"), &written)?;
@@ -206,13 +215,17 @@ impl Writer<'_> {
 ///
 /// A precaution is lifted afterwards, and only if the ledger has accepted the licence's other records. Otherwise a
 /// refused revocation would leave the licence valid.
-async fn send_in_order(client: &Client, plans: &mut [Plan]) -> Result<Vec<Result<Submitted, Error>>, Error> {
+async fn send_in_order(
+    client: &Client,
+    read_point: ReadPoint,
+    plans: &mut [Plan],
+) -> Result<Vec<Result<Submitted, Error>>, Error> {
     let take_lifts =
         |plan: &mut Plan| Vec::from_iter(plan.records.extract_if(.., |record| lifts_precaution(record)));
     let mut lifts: Vec<Vec<Record>> = plans.iter_mut().map(take_lifts).collect();
 
-    let mut sent =
-        send(client, Vec::from_iter(plans.iter().flat_map(|plan| &plan.records))).await?.into_iter();
+    let records = Vec::from_iter(plans.iter().flat_map(|plan| &plan.records));
+    let mut sent = send(client, Some(read_point), records).await?.into_iter();
     let mut by_plan = Vec::new();
     for (plan, lifts) in plans.iter().zip(&mut lifts) {
         let results = Vec::from_iter(sent.by_ref().take(plan.records.len()));
@@ -222,7 +235,8 @@ async fn send_in_order(client: &Client, plans: &mut [Plan]) -> Result<Vec<Result
         by_plan.push(results);
     }
 
-    let mut lifted = send(client, Vec::from_iter(lifts.iter().flatten())).await?.into_iter();
+    // These end only the import's own suspensions, so they need no condition.
+    let mut lifted = send(client, None, Vec::from_iter(lifts.iter().flatten())).await?.into_iter();
     for ((plan, lifts), results) in plans.iter_mut().zip(lifts).zip(&mut by_plan) {
         results.extend(lifted.by_ref().take(lifts.len()));
         plan.records.extend(lifts);
@@ -235,7 +249,11 @@ fn lifts_precaution(record: &Record) -> bool {
 }
 
 /// Submits records as one batch, and returns a result for each.
-async fn send(client: &Client, records: Vec<&Record>) -> Result<Vec<Result<Submitted, Error>>, Error> {
+async fn send(
+    client: &Client,
+    read_point: Option<ReadPoint>,
+    records: Vec<&Record>,
+) -> Result<Vec<Result<Submitted, Error>>, Error> {
     use Reason::{ClientClock, Expired, Overloaded, RateLimited};
 
     if records.is_empty() {
@@ -244,7 +262,11 @@ async fn send(client: &Client, records: Vec<&Record>) -> Result<Vec<Result<Submi
 
     let mut attempt = 1;
     loop {
-        let batch = client.prepare_batch(records.iter().copied().cloned())?;
+        let mut batch = client.prepare_batch(records.iter().copied().cloned())?;
+        if let Some(read_point) = read_point {
+            batch.request_id = read_point.condition(batch.request_id);
+        }
+
         let sent = client.submit_batch(&batch, Level::Committed).await;
         let reason = sent.as_ref().err().and_then(Error::reason);
         if attempt == ATTEMPTS || !matches!(reason, Some(ClientClock | Expired | Overloaded | RateLimited)) {

@@ -7,14 +7,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use muniment_core::admission::{KeptAdmission, Submission, is_timely};
 use muniment_core::limits::REQUEST_ID_WINDOW_MS;
 use muniment_core::{
-    BureauNumber, Flag, Kind, Nature, Reason, RequestId, RulesVersion, UnixMillis, Verdict, record,
+    BureauNumber, Condition, Flag, Kind, Nature, Reason, RequestId, RulesVersion, UnixMillis, Verdict, record,
 };
 
 use super::BatchRun;
 use super::commit::Admitted;
+use super::guard::Guard;
 use crate::applied::{AdmissionOutcome, Alarm, Outcome, Rejection};
 use crate::judge::{Accepted, Candidate, Effects};
-use crate::rules::{is_copy, is_exchange_taken, is_for_sole_report, is_imported};
+use crate::rules::{is_copy, is_imported};
 use crate::state::LedgerState;
 use crate::state::entities::{AdmissionKey, Bureau};
 use crate::state::objects::Located;
@@ -58,8 +59,7 @@ struct Source<'a> {
     status: &'a SubmissionStatus,
     /// Whether its request ID says that it has rows from a log.
     has_log_rows: bool,
-    /// Whether its request ID says that its exchange IDs must be free.
-    has_sole_reports: bool,
+    condition: Option<Condition>,
     part: u32,
     /// Position in the admission.
     position: u32,
@@ -179,7 +179,7 @@ impl BatchRun<'_> {
 
         let has_log_rows =
             self.ledger.state.head.rules >= RulesVersion::FOLLOW_UP && request_id.is_for_log_rows();
-        let has_sole_reports = is_for_sole_report(&self.ledger.state, request_id);
+        let mut guard = Guard::of(&self.ledger.state, request_id);
         let first_leaf = self.ledger.state.head.size.next_leaf();
         let first_outcome = outcomes.len();
         let leaves_before = self.applied.leaves.len();
@@ -189,14 +189,14 @@ impl BatchRun<'_> {
                 signer,
                 status: &status,
                 has_log_rows,
-                has_sole_reports,
+                condition: guard.condition,
                 part,
                 position: first + offset,
                 offset,
             };
             let outcome = match &record.content {
                 Err(rejection) => Outcome::Rejected(rejection.clone()),
-                Ok(checked) => self.record(&source, record, checked),
+                Ok(checked) => self.record(&source, &mut guard, record, checked),
             };
             self.ledger.state.settle(self.log_index)?;
             outcomes.push(outcome);
@@ -229,7 +229,7 @@ impl BatchRun<'_> {
         let refuse =
             |reason, detail: &str| SubmissionStatus::Refused(Rejection::new(reason, "request_id", detail));
 
-        if !id.is_uuid_v7() {
+        if !id.is_valid_under(state.head.rules) {
             return refuse(Reason::RequestIdRequired, "is no UUIDv7: make one for each submission");
         }
         if id.time().0.abs_diff(self.applied.accepted_at.0) > REQUEST_ID_WINDOW_MS {
@@ -251,7 +251,13 @@ impl BatchRun<'_> {
         }
     }
 
-    fn record(&mut self, source: &Source<'_>, record: &VerifiedRecord, checked: &CheckedRecord) -> Outcome {
+    fn record(
+        &mut self,
+        source: &Source<'_>,
+        guard: &mut Guard,
+        record: &VerifiedRecord,
+        checked: &CheckedRecord,
+    ) -> Outcome {
         let state = &self.ledger.state;
         let bureau = self.located.bureau(state, BureauNumber(checked.record.submitter));
         let submitter = source.signer.bureau;
@@ -289,8 +295,8 @@ impl BatchRun<'_> {
         if (source.has_log_rows || is_imported(state, &checked.record)) && is_copy(state, &candidate) {
             return Outcome::Duplicate { leaf: None };
         }
-        if source.has_sole_reports && is_exchange_taken(state, &candidate) {
-            return Outcome::Duplicate { leaf: None };
+        if let Some(outcome) = guard.objection(state, &candidate) {
+            return outcome;
         }
 
         // Judging changes nothing, so unwinding out of it leaves the state as it was.
@@ -352,6 +358,7 @@ fn deduplicate(
     record: &VerifiedRecord,
     checked: &CheckedRecord,
 ) -> Result<NewRecord, Outcome> {
+    let skips_copies = source.has_log_rows || source.condition == Some(Condition::FreeExchange);
     let in_time = !matches!(source.status, SubmissionStatus::Overdue);
     let Some((stream, located)) = checked.record.stream.as_ref().zip(located).filter(|_| in_time) else {
         return match source.status {
@@ -365,9 +372,7 @@ fn deduplicate(
             SubmissionStatus::Duplicate(request) => Err(match request.leaf(source.offset) {
                 Some(leaf) => Outcome::Duplicate { leaf: Some(leaf) },
                 // The rules refuse no report, so this one was a copy.
-                None if (source.has_log_rows || source.has_sole_reports) && checked.side.is_some() => {
-                    Outcome::Duplicate { leaf: None }
-                }
+                None if skips_copies && checked.side.is_some() => Outcome::Duplicate { leaf: None },
                 None => Outcome::Rejected(refused_before()),
             }),
         };

@@ -2,8 +2,9 @@
 //! flags only if its issuer's name has an owner.
 //!
 //! The earlier versions' code for quotas and licences makes both distinctions. Checks also apply [`unstated`],
-//! and quotas count a [`late_citation`].
+//! quotas count a [`late_citation`], and the state keeps the [`changes`] that conditions are judged by.
 
+pub(super) mod changes;
 mod late_citation;
 pub(super) mod unstated;
 
@@ -41,6 +42,8 @@ impl Rules for V6 {
             }
             _ => late_citation::keep(state, candidate, &mut accepted),
         }
+
+        changes::note(state, candidate, &mut accepted.effects);
         Ok(accepted)
     }
 }

@@ -13,6 +13,7 @@ use super::entities::{
     Dispute, Licence, Matter, Node, Objection, Proposal,
 };
 use super::history::{Consents, HistoryStart, LicenceHistory, RowsUsed, StreamClock, Withdrawal};
+use super::last_change::{CaseSides, ChangesStart, LastChange};
 use super::layout::{ALLOCATION_BYTES, Layout, LayoutError};
 use super::licence_terms::LicenceTerms;
 use super::names::PartyList;
@@ -192,6 +193,12 @@ entities! {
     0x23 stored LicenceTerms(LicenceTerms): (String, String),
     /// By submitter and leaf.
     0x24 stored UncountedReport(UncountedReport): (BureauNumber, LeafIndex),
+    /// By bureau and the digest of the subject.
+    0x25 stored LastChange(LastChange): (BureauNumber, [u8; 16]),
+    /// A single object.
+    0x26 resident ChangesStart(ChangesStart): (),
+    /// By leaf of the case.
+    0x27 stored CaseSides(CaseSides): LeafIndex,
 }
 
 /// Declares a type of object over a shared layout.

@@ -2,8 +2,7 @@
 
 use muniment_core::founding::Founding;
 use muniment_core::v1::record::Body;
-use muniment_core::{LeafIndex, RulesVersion, Suite, v1};
-use muniment_state_machine::rules::for_sole_report;
+use muniment_core::{Condition, LeafIndex, RulesVersion, Suite, v1};
 
 use crate::fixture::*;
 
@@ -17,7 +16,7 @@ fn scene(rules: u8) -> Scene {
 /// Each call claims another time, as a repeated command does.
 fn report(scene: &mut Scene, bureau: u32, exchange: &str) -> String {
     scene.now += 1;
-    let id = for_sole_report(scene.id());
+    let id = scene.id().with_condition(Condition::FreeExchange);
     let record = scene.record(bureau, access(exchange, None));
 
     describe(&scene.submit_as(bureau, id, &[record])[0])
@@ -40,7 +39,7 @@ fn a_resent_submission_gets_the_same_answers() {
     report(&mut scene, BOZHOU, "a");
 
     scene.now += 1;
-    let id = for_sole_report(scene.id());
+    let id = scene.id().with_condition(Condition::FreeExchange);
     let records = ["a", "b"].map(|exchange| scene.record(BOZHOU, access(exchange, None)));
 
     for expected in [APPENDED, "duplicate of 1"] {

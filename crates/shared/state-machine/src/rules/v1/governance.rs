@@ -11,6 +11,7 @@ use crate::judge::{Candidate, Effects};
 use crate::state::LedgerState;
 use crate::state::counted::CountingStart;
 use crate::state::entities::{Adopted, Bureau, Node};
+use crate::state::last_change::ChangesStart;
 use crate::state::object::{BureauCode, Calendar, Policy, Vocabulary};
 
 /// Judges a governance record. It takes effect once a majority of the member bureaus has submitted it. A
@@ -158,6 +159,9 @@ fn rules_adopted(
     let mut effects = Effects { rules: Some(next), ..Effects::none() };
     if next == RulesVersion::FOLLOW_UP {
         effects.put(&(), CountingStart { at: candidate.accepted_at });
+    }
+    if next == RulesVersion::CONDITIONS {
+        effects.put(&(), ChangesStart { adoption: candidate.leaf });
     }
     Ok(effects)
 }

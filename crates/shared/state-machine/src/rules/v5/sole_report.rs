@@ -4,7 +4,6 @@
 //! cannot read the correction that gave an earlier report the ID.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{RequestId, RulesVersion};
 
 use crate::judge::{Candidate, Effects};
 use crate::state::LedgerState;
@@ -12,20 +11,7 @@ use crate::state::counted::FirstReport;
 use crate::state::read_state::ReadState as _;
 use crate::state::stream::short_digest;
 
-const MARK: &[u8; 4] = b"sole";
 const CORRECTED: &[u8] = b"muniment/v1/exchange corrected\0";
-
-/// Marks a request ID, so that an access under it is a duplicate if its bureau has used the exchange ID.
-/// Rules before version 5 ignore the mark.
-#[must_use]
-pub fn for_sole_report(mut request_id: RequestId) -> RequestId {
-    request_id.0[12..].copy_from_slice(MARK);
-    request_id
-}
-
-pub(crate) fn is_for_sole_report(state: &LedgerState, request_id: RequestId) -> bool {
-    state.rules() >= RulesVersion::LICENCE_TERMS && request_id.0.ends_with(MARK)
-}
 
 /// Whether the submitter has reported this side of an access, or has corrected a record to its exchange ID.
 pub(crate) fn is_exchange_taken(state: &LedgerState, candidate: &Candidate<'_>) -> bool {
