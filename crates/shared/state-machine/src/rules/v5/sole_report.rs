@@ -8,7 +8,6 @@ use muniment_core::v1::record::Body;
 use crate::judge::{Candidate, Effects};
 use crate::state::LedgerState;
 use crate::state::counted::FirstReport;
-use crate::state::read_state::ReadState as _;
 use crate::state::stream::short_digest;
 
 const CORRECTED: &[u8] = b"muniment/v1/exchange corrected\0";
