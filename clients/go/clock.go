@@ -30,7 +30,7 @@ func (c *clock) follow(ledgerTime time.Time) {
 	c.offset.Store(int64(offset))
 }
 
-// A requestID is the UUIDv7 under which the ledger recognises a retry.
+// A requestID is the UUID under which the ledger recognises a retry.
 type requestID [16]byte
 
 func (c *clock) newRequestID() (id requestID) {

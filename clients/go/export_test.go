@@ -30,8 +30,8 @@ func (c *Client) SkewClock(offset time.Duration) { c.clock.offset.Store(int64(of
 func (e *UnknownOutcomeError) AgeRequestIDs(age time.Duration) {
 	var past clock
 	past.offset.Store(-int64(age))
-	e.write.id = past.newRequestID()
+	e.write.id = e.write.newRequestID(&past)
 	for _, record := range e.write.records {
-		record.id = past.newRequestID()
+		record.id = e.write.newRequestID(&past)
 	}
 }

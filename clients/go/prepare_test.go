@@ -176,6 +176,19 @@ func TestRecordsThatCannotBeSent(t *testing.T) {
 	}
 }
 
+func TestAConditionHasTheSamePlaceInEveryLibrary(t *testing.T) {
+	plain, _ := hex.DecodeString("0123456789ab7fffbfffffffffffffff")
+
+	for size, want := range map[uint64]string{
+		0x01_0203_0405: "0123456789ab81ffbf0102030405ffff",
+		1 << 40:        "0123456789ab81ffbfffffffffffffff",
+	} {
+		if id := requestID(plain).ifUnchangedSince(size); hex.EncodeToString(id[:]) != want {
+			t.Errorf("got %x, want %s", id, want)
+		}
+	}
+}
+
 func TestRetriesFollowTheErrorReference(t *testing.T) {
 	row := regexp.MustCompile("(?m)^\\| `([A-Z_]+)` \\| (`[A-Z_]+`) \\| ([^|]+) \\| ([^|]+) \\|")
 	rows := row.FindAllStringSubmatch(string(testenv.RepositoryFile(t, "docs/reference/errors.md")), -1)

@@ -46,4 +46,5 @@ const (
 	ErrSlowReader             Reason = "SLOW_READER"
 	ErrDamaged                Reason = "DAMAGED"
 	ErrInternal               Reason = "INTERNAL"
+	ErrConditionFailed        Reason = "CONDITION_FAILED"
 )

@@ -103,7 +103,7 @@ func (e *RefusedError) mayHaveWritten() bool {
 // isOfContent reports whether the refusal shows that no earlier attempt wrote the record either. The ledger
 // recognises a duplicate before it judges a decision.
 func (e *RefusedError) isOfContent() bool {
-	return e.Code == codes.InvalidArgument || e.is(ErrDecisionRefused)
+	return e.Code == codes.InvalidArgument || e.is(ErrDecisionRefused, ErrConditionFailed)
 }
 
 // isOfTime reports whether the request ID or the signature was too far from the ledger's time.

@@ -40,6 +40,8 @@ type write struct {
 	method string
 	submission
 	commitOnly bool
+	// condition is the size of [IfUnchangedSince], or nil.
+	condition *uint64
 	// mayBeWritten reports that an earlier attempt has an unknown outcome.
 	mayBeWritten bool
 }
@@ -79,7 +81,7 @@ func (c *Client) Submit(ctx context.Context, record Record, opts ...SubmitOption
 		return Result{}, fmt.Errorf("muniment: %w", err)
 	}
 	w := newWrite(methodSubmit, opts)
-	w.submission = submission{c.clock.newRequestID(), []*prepared{p}}
+	w.submission = submission{w.newRequestID(&c.clock), []*prepared{p}}
 	outcomes, err := c.submit(ctx, w)
 	if err != nil {
 		return Result{}, err
@@ -97,7 +99,7 @@ func (c *Client) SubmitBatch(ctx context.Context, records []Record, opts ...Subm
 		return nil, nil
 	}
 	w := newWrite(methodSubmitBatch, opts)
-	w.submission = submission{c.clock.newRequestID(), make([]*prepared, len(records))}
+	w.submission = submission{w.newRequestID(&c.clock), make([]*prepared, len(records))}
 	size := 0
 	for i := range records {
 		p, err := c.prepare(&records[i])
@@ -173,7 +175,8 @@ func (c *Client) sendMissing(ctx context.Context, w *write, refusal *RefusedErro
 	if err != nil {
 		return nil, err
 	}
-	missing := write{method: w.method, commitOnly: w.commitOnly, submission: submission{id: c.clock.newRequestID()}}
+	missing := write{method: w.method, commitOnly: w.commitOnly, condition: w.condition}
+	missing.id = missing.newRequestID(&c.clock)
 	for i, o := range outcomes {
 		if o.err != nil {
 			missing.records = append(missing.records, w.records[i])

@@ -193,7 +193,7 @@ func (s *stream) take(next sourced) {
 	if len(s.records) == 0 {
 		s.deadline = time.Now().Add(s.client.timeout)
 	}
-	next.record.id = s.client.clock.newRequestID()
+	next.record.id = s.newRequestID(&s.client.clock)
 	s.records = append(s.records, next.record)
 	s.windowBytes += len(next.record.bytes)
 }
@@ -257,7 +257,7 @@ func (s *stream) renew(ctx context.Context, refusal *RefusedError) error {
 			continue
 		}
 		if found = i; s.position+uint64(i) == refused || s.client.clock.hasExpired(s.records[i].id) {
-			s.records[i].id = s.client.clock.newRequestID()
+			s.records[i].id = s.newRequestID(&s.client.clock)
 		}
 	}
 	if found > 0 {

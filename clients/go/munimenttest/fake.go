@@ -27,6 +27,8 @@ var bodies = (*munimentv1.Record)(nil).ProtoReflect().Descriptor().Oneofs().ByNa
 //
 // It refuses what [muniment.Record.Validate] refuses. It has none of the ledger's rules, and does not recognise
 // a repeated sequence number. Leaves count from 0, and are bureau 1's. No verifier accepts its receipts.
+//
+// It is stricter than a ledger about [muniment.IfUnchangedSince]: any later leaf fails the condition, for any record.
 type Fake struct {
 	// Judge returns the flags of each record and access check. If it returns an error, that record alone fails.
 	// Nil gives no flags. It must not call the Fake.
@@ -49,11 +51,11 @@ var _ muniment.SharingClient = (*Fake)(nil)
 
 // A fakeWrite has one result and one error for each record that has been judged.
 type fakeWrite struct {
-	records    []muniment.Record
-	position   uint64
-	commitOnly bool
-	results    []muniment.Result
-	errs       []error
+	records  []muniment.Record
+	position uint64
+	opts     []muniment.SubmitOption
+	results  []muniment.Result
+	errs     []error
 }
 
 // Records returns the records that were appended, in the order of their leaves, as a read would return them.
@@ -113,7 +115,7 @@ func (f *Fake) Submit(
 func (f *Fake) SubmitBatch(
 	ctx context.Context, records []muniment.Record, opts ...muniment.SubmitOption,
 ) ([]muniment.Result, error) {
-	w := &fakeWrite{records: slices.Clone(records), commitOnly: muniment.IsCommitOnly(opts...)}
+	w := &fakeWrite{records: slices.Clone(records), opts: opts}
 	if err := f.write(ctx, w); err != nil {
 		return nil, err
 	}
@@ -196,6 +198,13 @@ func (f *Fake) FindAuthorisation(
 	return muniment.FoundAuthorisation{Record: cited, Closest: grant, Flags: check.Flags}, nil
 }
 
+// TreeSize is like [muniment.Client.TreeSize].
+func (f *Fake) TreeSize(ctx context.Context) (uint64, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return uint64(len(f.leaves)), f.checkOpen(ctx)
+}
+
 // Get is like [muniment.Client.Get].
 func (f *Fake) Get(ctx context.Context, leaf uint64, _ ...muniment.ReadOption) (muniment.Entry, error) {
 	r, err := f.Receipt(ctx, leaf)
@@ -265,7 +274,7 @@ func (f *Fake) authorisation(planned muniment.Record) *uint64 {
 func (f *Fake) submitAt(
 	ctx context.Context, position uint64, record muniment.Record, opts []muniment.SubmitOption,
 ) (muniment.Result, error) {
-	w := &fakeWrite{records: []muniment.Record{record}, position: position, commitOnly: muniment.IsCommitOnly(opts...)}
+	w := &fakeWrite{records: []muniment.Record{record}, position: position, opts: opts}
 	if err := f.write(ctx, w); err != nil {
 		return muniment.Result{}, err
 	}
@@ -297,18 +306,33 @@ func (f *Fake) write(ctx context.Context, w *fakeWrite) error {
 
 // append judges and appends the records of a write that have no result yet.
 func (f *Fake) append(w *fakeWrite) {
+	conditionErr := f.checkCondition(w)
+
 	for i := len(w.results); i < len(w.records); i++ {
 		record := w.records[i]
 		result := muniment.Result{Position: w.position + uint64(i), Stream: record.Stream, Sequence: record.Sequence}
 		leaf, err := f.leafOf(record)
+		err = cmp.Or(conditionErr, err)
 		if err == nil {
 			f.leaves = append(f.leaves, leaf)
 			result.Leaf, result.AcceptedAt, result.Flags, result.Digest = leaf.Index, leaf.AcceptedAt, leaf.Flags, leaf.Digest
-			if !w.commitOnly {
+			if !muniment.IsCommitOnly(w.opts...) {
 				result.Proven, result.Receipt = true, fakeReceipt(leaf)
 			}
 		}
 		w.results, w.errs = append(w.results, result), append(w.errs, err)
+	}
+}
+
+func (f *Fake) checkCondition(w *fakeWrite) error {
+	size, isConditional := muniment.ConditionOf(w.opts...)
+	if !isConditional || size == uint64(len(f.leaves)) {
+		return nil
+	}
+
+	return &muniment.RefusedError{
+		Method: "Submit", Endpoint: "the fake", Reason: muniment.ErrConditionFailed, Code: codes.FailedPrecondition,
+		Message: fmt.Sprintf("the record was decided at tree size %d, but the size is %d", size, len(f.leaves)),
 	}
 }
 

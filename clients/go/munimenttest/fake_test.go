@@ -72,6 +72,27 @@ func TestTheFakeFailsAsItIsTold(t *testing.T) {
 	}
 }
 
+func TestAnyLaterLeafFailsACondition(t *testing.T) {
+	ctx, ledger := t.Context(), new(munimenttest.Fake)
+	batch := []muniment.Record{entry("first"), entry("second")}
+	if _, err := ledger.SubmitBatch(ctx, batch, muniment.IfUnchangedSince(0)); err != nil {
+		t.Fatal(err)
+	}
+
+	_, err := ledger.Submit(ctx, entry("stale"), muniment.IfUnchangedSince(1))
+	if !errors.Is(err, muniment.ErrConditionFailed) {
+		t.Errorf("a stale record gave %v", err)
+	}
+
+	size, err := ledger.TreeSize(ctx)
+	if size != 2 || err != nil {
+		t.Fatalf("the size is %d, %v", size, err)
+	}
+	if _, err := ledger.Submit(ctx, entry("current"), muniment.IfUnchangedSince(size)); err != nil {
+		t.Errorf("a current record gave %v", err)
+	}
+}
+
 func TestAFakeReceiptIsNoEvidence(t *testing.T) {
 	result, err := new(munimenttest.Fake).Submit(t.Context(), entry("Lawyers"))
 	trust, trustErr := verify.LoadTrust("../verify/testdata/trust.json")

@@ -16,7 +16,7 @@ func isFaultOfRow(ctx context.Context, ledger relayed.Ledger, err error) bool {
 	refusal, _ := errors.AsType[*muniment.RefusedError](err)
 	switch reason {
 	case muniment.ErrInvalidRecord, muniment.ErrInvalidIdentifier, muniment.ErrPersonalData, muniment.ErrNotCanonical,
-		muniment.ErrRecordTooLarge, muniment.ErrUnsafeMembershipChange:
+		muniment.ErrRecordTooLarge, muniment.ErrUnsafeMembershipChange, muniment.ErrConditionFailed:
 		return true
 	case muniment.ErrDecisionRefused: // Except for a repeat of an attempt that was refused for any reason.
 		return !violates(refusal, "request_id")

@@ -36,6 +36,9 @@ import muniment.verifier.Verdict;
  * <p>It refuses what {@link LedgerRecord#validate} refuses. It has none of the ledger's rules, and
  * does not recognise a repeated stream position. Leaves count from 0. Futures are complete when
  * they are returned. No verifier accepts its receipts.
+ *
+ * <p>It is stricter than a ledger about {@link #submitIfUnchangedSince}: any later leaf fails the
+ * condition, for any record.
  */
 public final class FakeClient implements LedgerClient {
   private final List<LedgerRecord> records = new ArrayList<>();
@@ -125,11 +128,26 @@ public final class FakeClient implements LedgerClient {
   }
 
   @Override
-  public synchronized List<Submitted> submitBatch(
-      List<LedgerRecord> batch, Confirmation confirmation) {
+  public List<Submitted> submitBatch(List<LedgerRecord> batch, Confirmation confirmation) {
+    return write(batch, confirmation, null);
+  }
+
+  @Override
+  public synchronized long treeSize() {
+    checkOpen();
+    return records.size();
+  }
+
+  @Override
+  public List<Submitted> submitBatchIfUnchangedSince(long treeSize, List<LedgerRecord> batch) {
+    return write(batch, Confirmation.RECEIPT, new Condition(treeSize));
+  }
+
+  private synchronized List<Submitted> write(
+      List<LedgerRecord> batch, Confirmation confirmation, Condition condition) {
     checkOpen();
     batch.forEach(LedgerRecord::validate);
-    Write write = new Write(List.copyOf(batch), Objects.requireNonNull(confirmation));
+    Write write = new Write(List.copyOf(batch), Objects.requireNonNull(confirmation), condition);
     if (!faults.isEmpty()) {
       faults.remove().accept(write);
     }
@@ -269,18 +287,33 @@ public final class FakeClient implements LedgerClient {
     private final SortedMap<Integer, Submitted> written = new TreeMap<>();
     private final SortedMap<Integer, MunimentException> failed = new TreeMap<>();
 
-    Write(List<LedgerRecord> batch, Confirmation confirmation) {
+    /** Null if there is none. */
+    private final Condition condition;
+
+    Write(List<LedgerRecord> batch, Confirmation confirmation, Condition condition) {
       this.batch = batch;
       this.confirmation = confirmation;
+      this.condition = condition;
     }
 
     void append() {
+      int sizeBefore = records.size();
+
       for (int i = written.size() + failed.size(); i < batch.size(); i++) {
         try {
+          checkCondition(sizeBefore);
           written.put(i, append(batch.get(i)));
         } catch (MunimentException e) {
           failed.put(i, e);
         }
+      }
+    }
+
+    private void checkCondition(int size) {
+      if (condition != null && condition.treeSize() != size) {
+        throw new RefusedException(
+            Reason.CONDITION_FAILED,
+            "the record was decided at tree size " + condition.treeSize() + ", not " + size);
       }
     }
 

@@ -63,6 +63,40 @@ public interface LedgerClient extends AutoCloseable {
       List<LedgerRecord> records, Confirmation confirmation);
 
   /**
+   * Returns the number of leaves in the ledger, for {@link #submitIfUnchangedSince}. Call it before
+   * the reads on which the decision rests. It is not proven.
+   *
+   * <p>A class that wraps a client must delegate this method. The default throws {@link
+   * UnsupportedOperationException}.
+   */
+  default long treeSize() {
+    throw PlannedAccess.notDelegated(this, "treeSize");
+  }
+
+  /**
+   * As {@link #submit(LedgerRecord)}, for a decision that must not overwrite a change that its
+   * author has not seen. It needs rules version 6. "Conditions" in {@code docs/reference/rules.md}
+   * lists what counts as a change, and what is appended anyway.
+   *
+   * @throws RefusedException with {@link Reason#CONDITION_FAILED} if a record beyond this {@link
+   *     #treeSize} has changed the decision's grant, entry, licence or case
+   */
+  default Submitted submitIfUnchangedSince(long treeSize, LedgerRecord record) {
+    return submitBatchIfUnchangedSince(treeSize, List.of(record)).get(0);
+  }
+
+  /**
+   * As {@link #submitBatch(List)}, with the condition of {@link #submitIfUnchangedSince} for each
+   * record. They do not count as changes for each other.
+   *
+   * <p>A class that wraps a client must delegate this method. The default throws {@link
+   * UnsupportedOperationException}.
+   */
+  default List<Submitted> submitBatchIfUnchangedSince(long treeSize, List<LedgerRecord> records) {
+    throw PlannedAccess.notDelegated(this, "submitBatchIfUnchangedSince");
+  }
+
+  /**
    * Finishes a write whose outcome is unknown, without appending anything twice. Returns one result
    * for each of its records, in order. For a {@link RecordWriter}, these are the records whose
    * futures failed with this exception. They are resumed as a batch is: one that is refused does

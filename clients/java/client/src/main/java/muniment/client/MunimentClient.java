@@ -86,6 +86,22 @@ public final class MunimentClient implements LedgerClient {
   }
 
   @Override
+  public long treeSize() {
+    return session.reads().treeSize(deadline());
+  }
+
+  @Override
+  public List<Submitted> submitBatchIfUnchangedSince(long treeSize, List<LedgerRecord> records) {
+    Condition condition = new Condition(treeSize);
+
+    return whilePending(
+        deadline -> {
+          Submission submission = session.writes().prepare(records, condition);
+          return session.writes().write(List.of(submission), Confirmation.RECEIPT, deadline);
+        });
+  }
+
+  @Override
   public List<Submitted> resume(OutcomeUnknownException unknown) {
     return whilePending(deadline -> resume(unknown, deadline));
   }

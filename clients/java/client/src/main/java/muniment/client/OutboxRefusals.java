@@ -18,7 +18,8 @@ final class OutboxRefusals {
               PERSONAL_DATA,
               NOT_CANONICAL,
               RECORD_TOO_LARGE,
-              UNSAFE_MEMBERSHIP_CHANGE ->
+              UNSAFE_MEMBERSHIP_CHANGE,
+              CONDITION_FAILED ->
           true;
       // Except for the repetition of an earlier refusal, whose cause may have passed.
       case DECISION_REFUSED -> !violates(refusal, "request_id");

@@ -16,6 +16,8 @@ import muniment.v1.Check;
 import muniment.v1.Check.CheckAccessRequest;
 import muniment.v1.Check.CheckAccessResponse;
 import muniment.v1.LedgerServiceGrpc;
+import muniment.v1.Parties.ListPartiesRequest;
+import muniment.v1.Parties.ListPartiesResponse;
 import muniment.v1.Proof.GetCheckpointRequest;
 import muniment.v1.Proof.GetCheckpointResponse;
 import muniment.v1.Proof.GetInclusionProofRequest;
@@ -140,6 +142,13 @@ final class Reads {
     } catch (InvalidEvidenceException e) {
       throw new VerificationException(endpoint, e);
     }
+  }
+
+  long treeSize(Deadline deadline) {
+    var method = LedgerServiceGrpc.getListPartiesMethod();
+    var request = ListPartiesRequest.getDefaultInstance();
+    var response = cluster.read(method, request, ListPartiesResponse::getHeader, deadline);
+    return response.message().getHeader().getTreeSize();
   }
 
   FoundAuthorisation findAuthorisation(LedgerRecord planned, Deadline deadline) {

@@ -75,6 +75,8 @@ public enum Reason {
   DAMAGED(Retry.ELSEWHERE, true),
   /** The node has a bug. */
   INTERNAL(Retry.ELSEWHERE, true),
+  /** A later record has changed the object of a conditional decision. */
+  CONDITION_FAILED(Retry.NO, false),
   /** A reason that is newer than this library. */
   UNKNOWN(Retry.NO, true);
 
@@ -125,7 +127,8 @@ public enum Reason {
           LEDGER_ID_MISMATCH,
           INVALID_RECORD,
           INVALID_IDENTIFIER,
-          DECISION_REFUSED ->
+          DECISION_REFUSED,
+          CONDITION_FAILED ->
           true;
       default -> false;
     };

@@ -39,6 +39,9 @@ final class Submission {
   final List<Slot> slots;
   ByteString requestId;
 
+  /** Null if there is none. */
+  private final Condition condition;
+
   /** The records that are sent under the current request id. */
   List<Slot> sent;
 
@@ -46,9 +49,19 @@ final class Submission {
   boolean mayBeWritten;
 
   Submission(ByteString requestId, List<Prepared> records) {
-    this.requestId = requestId;
+    this(requestId, records, null);
+  }
+
+  Submission(ByteString requestId, List<Prepared> records, Condition condition) {
+    this.condition = condition;
+    setRequestId(requestId);
     slots = records.stream().map(Slot::new).collect(toUnmodifiableList());
     sent = slots;
+  }
+
+  /** Takes a new UUIDv7, and states the condition in it. */
+  void setRequestId(ByteString plain) {
+    requestId = condition == null ? plain : condition.stateIn(plain);
   }
 
   List<Slot> unsettled() {

@@ -59,6 +59,11 @@ final class Writes {
   }
 
   Submission prepare(List<LedgerRecord> records) {
+    return prepare(records, null);
+  }
+
+  /** The condition is null if there is none. */
+  Submission prepare(List<LedgerRecord> records, Condition condition) {
     if (records.size() > BATCH_RECORDS_MAX) {
       throw tooLarge(records.size() + " records");
     }
@@ -67,7 +72,7 @@ final class Writes {
     if (bytes > BATCH_BYTES_MAX) {
       throw tooLarge(bytes + " bytes");
     }
-    return new Submission(encoder.requestId(), prepared);
+    return new Submission(encoder.requestId(), prepared, condition);
   }
 
   private static RefusedException tooLarge(String found) {
@@ -131,7 +136,7 @@ final class Writes {
       submission.unsettled().forEach(slot -> lookUp(slot, deadline));
     }
     submission.sent = submission.unsettled();
-    submission.requestId = encoder.requestId();
+    submission.setRequestId(encoder.requestId());
   }
 
   private void lookUpDuplicates(Submission submission, Deadline deadline) {

@@ -121,6 +121,19 @@ final class EncoderTest {
   }
 
   @Test
+  void aConditionHasTheSamePlaceInEveryLibrary() {
+    ByteString plain = ByteString.fromHex("0123456789ab7fffbfffffffffffffff");
+
+    assertEquals(
+        ByteString.fromHex("0123456789ab81ffbf0102030405ffff"),
+        new Condition(0x01_0203_0405L).stateIn(plain));
+    assertEquals(
+        ByteString.fromHex("0123456789ab81ffbfffffffffffffff"),
+        new Condition(1L << 40).stateIn(plain));
+    assertThrows(IllegalArgumentException.class, () -> new Condition(-1));
+  }
+
+  @Test
   void enumsHaveTheSchemasNumbers() {
     assertSameConstants(Side.values(), RecordOuterClass.Side.values());
     assertSameConstants(AccessOutcome.values(), RecordOuterClass.Outcome.values());

@@ -36,6 +36,15 @@ final class FakeClientTest {
   }
 
   @Test
+  void anyLaterLeafFailsACondition() {
+    ledger.submitBatchIfUnchangedSince(0, List.of(FIRST, SECOND));
+
+    var stale = assertThrows(RefusedException.class, () -> ledger.submitIfUnchangedSince(1, FIRST));
+    assertEquals(Reason.CONDITION_FAILED, stale.reason());
+    assertEquals(2, ledger.submitIfUnchangedSince(ledger.treeSize(), FIRST).leaf());
+  }
+
+  @Test
   void aResumedWriteIsAppendedOnce() {
     ledger.loseNextResponse();
     var lost = assertThrows(OutcomeUnknownException.class, () -> ledger.submit(FIRST));
