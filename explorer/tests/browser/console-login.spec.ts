@@ -8,7 +8,7 @@ import type { Case, Review } from "../../src/app/generated/json";
 import { audit } from "../support/audit";
 import { deploy, HAS_LOGIN } from "../support/console";
 import type { Deployment } from "../support/console";
-import { link } from "../support/office";
+import { goTo, link } from "../support/office";
 import { muniment } from "../support/programs";
 import type { DevLedger } from "../support/programs";
 import { button, claim, claimsAgainst, record, review, WORDS } from "../support/writes";
@@ -20,8 +20,8 @@ interface Office extends Deployment {
   readonly subject: string;
 }
 
-async function logIn(page: Page, { provider }: Deployment): Promise<void> {
-  await page.getByLabel("User").fill("li");
+async function logIn(page: Page, { provider }: Deployment, user = "li"): Promise<void> {
+  await page.getByLabel("User").fill(user);
   await page.getByLabel("Password").fill(provider.password);
   await button(page, "Log in").click();
 }
@@ -139,6 +139,71 @@ test("staff deny 100 findings, decide a case, end a grant and export a package",
 
   expect(office.program.output()).toContain("revoke");
   expect(office.program.output()).not.toContain(subject);
+});
+
+test("two signed-in people act on one grant, and neither overwrites the other", async ({
+  page: li,
+  browser,
+  office,
+}) => {
+  const { ledger, provider, proxy } = office;
+  const alert = li.getByRole("dialog").getByRole("alert");
+
+  await provider.addUser("wang");
+  const wang = await browser.newPage({ locale: "en" });
+  await wang.goto(proxy.origin);
+  await logIn(wang, office, "wang");
+
+  const subjects = { li: office.subject, wang: await wang.locator(".subject").innerText() };
+  await office.list({ [subjects.li]: ["approver", "grantor"], [subjects.wang]: ["approver", "grantor"] });
+  await ledger.run("wuhu", "catalogue", "publish", "herbs", "--title", "Herbs");
+
+  await test.step("both review the same grant, and it is given once", async () => {
+    for (const page of [li, wang]) {
+      await button(page, "Try again").click();
+      await goTo(page, "Catalogue");
+      await link(page, "Herbs").click();
+      await button(page, "Grant it").click();
+      await page.getByLabel("Grantee", { exact: true }).selectOption({ label: "hefei" });
+      await button(page, "Review").click();
+      await expect(button(page, "Confirm and record")).toBeVisible();
+    }
+
+    await record(wang);
+    await button(li, "Confirm and record").click();
+    await expect(alert).toContainText(/has changed since it was shown.*came first.*Nothing was recorded/);
+    await button(alert, "Reload the page").click();
+
+    const grants = await ledger.query("--kind", "authorisation_granted");
+    expect(grants).toHaveLength(1);
+    const who = await muniment("explore", "who", String(grants[0].leaf), "--settings", office.settingsFile);
+    expect(who.trim()).toBe(subjects.wang);
+  });
+
+  await test.step("a stale Resume shows the colleague's suspension", async () => {
+    for (const page of [li, wang]) {
+      await goTo(page, "Grants");
+      await link(page, "Herbs").click();
+    }
+    const act = async (page: Page, action: string, reason: string): Promise<void> => {
+      await button(page, action).click();
+      await review(page, reason);
+      await record(page);
+    };
+
+    await act(li, "Suspend", "A check.");
+    await expect(button(li, "Resume")).toBeVisible();
+    await wang.reload();
+    await act(wang, "Resume", "Checked.");
+    await act(wang, "Suspend", "LEAK: do not resume");
+
+    await button(li, "Resume").click();
+    await review(li, "All is well.");
+    await expect(fact(alert, "Reasons")).toHaveText("LEAK: do not resume");
+    expect(await ledger.query("--kind", "authorisation_resumed")).toHaveLength(1);
+  });
+
+  await wang.close();
 });
 
 test("the login decides who acts, and an ended session keeps the draft", async ({

@@ -94,7 +94,7 @@ test("a refusal says why in the page's language, and keeps what was typed", asyn
   await expect(alert).toContainText(/seems to contain personal data.*Nothing was recorded/);
   await expect(dialog.locator("[data-failure]")).toBeFocused();
   await audit(page, "dialog .bad");
-  await button(dialog, "Cancel").click();
+  await page.keyboard.press("Escape");
 
   await button(page, "中文").click();
   await button(page, /^一并答复 2/).click();
@@ -173,8 +173,7 @@ test("a lost response is confirmed again, and another record's receipt is notice
   await expect(button(dialog, "Back")).toHaveCount(0);
 
   await button(dialog, "Close").click();
-  await showAnswered(page);
-  await button(page, /^Change the reply/).click();
+  await button(page, "Find out").click();
 
   // This request writes nothing, but the first still may have.
   await page.route("**/api/confirm", (route) => route.fulfill({ status: 401, json: {} }), once);

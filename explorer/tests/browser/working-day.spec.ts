@@ -297,7 +297,7 @@ test("a refused form keeps its values, and undoes no colleague's change", async 
   await dialog.getByLabel("Last day").pressSequentially("12");
   await button(dialog, "Review").click();
   await expect(dialog.getByLabel("Last day")).toBeFocused();
-  await button(dialog, "Cancel").click();
+  await page.keyboard.press("Escape");
 
   await button(page, "Amend").click();
   await ledger.run(

@@ -1,7 +1,7 @@
 // A bureau's console as it is deployed: behind oauth2-proxy with the shipped settings, and with a provider.
 
 import { randomBytes } from "node:crypto";
-import { rename, writeFile } from "node:fs/promises";
+import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -43,7 +43,16 @@ function startProxy(provider: Provider, socket: string): Promise<Server> {
   });
 }
 
-/** Its list of staff is empty at first. */
+/** Writes a contexts file in which each bureau has the certificate of a console that may grant. */
+async function writeClerkContexts(ledger: DevLedger): Promise<void> {
+  const contexts = await readFile(join(ledger.dir, "ledger/contexts.toml"), "utf8");
+  const ofClerks = contexts
+    .replace(/\/client\.(pem|key)"/g, '/clerk.$1"')
+    .replaceAll('"state/', '"state/clerk-');
+  await writeFile(join(ledger.dir, "ledger/clerks.toml"), ofClerks);
+}
+
+/** It has a `clerk` certificate. Its list of staff is empty at first. */
 export async function deploy(ledger: DevLedger, context: string): Promise<Deployment> {
   const [settingsFile, socket] = ["console.toml", "console.sock"].map((name) => join(ledger.dir, name));
   const provider = await Provider.start(GLEWLWYD, join(ledger.dir, "provider"));
@@ -51,9 +60,10 @@ export async function deploy(ledger: DevLedger, context: string): Promise<Deploy
   await provider.addClient(proxy.origin);
   const lastYear = String(new Date().getFullYear() - 1);
   await ledger.run(context, "tag", "keys", join(ledger.dir, "console-keys"), "--from", lastYear);
+  await writeClerkContexts(ledger);
   const list = async (staff: Record<string, string[]>): Promise<void> => {
     const lines = [
-      'contexts = "ledger/contexts.toml"',
+      'contexts = "ledger/clerks.toml"',
       `context = "${context}"`,
       'socket = "console.sock"',
       `address = "${proxy.origin}"`,

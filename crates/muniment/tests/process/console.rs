@@ -1,5 +1,6 @@
 //! The console's server: who may do what, and that each write is recorded once.
 
+mod colleagues;
 mod county;
 mod floods;
 mod person;
@@ -259,17 +260,19 @@ fn confirming_twice_writes_one_record_also_across_a_lost_majority() {
         [(); 2].map(|()| scope.spawn(|| confirm(&id).ok())).map(|it| it.join().unwrap())
     });
     assert_eq!(first, second);
-    assert_eq!(
-        (confirm(&overtaken).why(), &confirm(&overtaken).json()["recorded"]),
-        ("changed".to_owned(), &json!("no"))
-    );
+    let refused = confirm(&overtaken).json();
+    assert_eq!([&refused["code"], &refused["recorded"]], ["changed", "no"]);
+    assert_eq!(refused["changed_by"], first["leaves"][0]);
     assert_eq!(console.refusal("grantor", "suspend", &change), "suspended");
 
     // If Hefei leads, it has the entry but no majority. It is then killed too, so the leader's term changes.
-    let id = console.prepare("grantor", "resume", &change);
+    let having_seen = |leaf: &Value| with(change.clone(), json!({"seen": leaf}));
+    let id = console.prepare("grantor", "resume", &having_seen(&first["leaves"][0]));
     ["bozhou", "wuhu"].into_iter().for_each(|code| bureaus.kill(code));
     let failed = confirm(&id).json();
-    assert!(failed["recorded"] == "unknown" || failed["recorded"] == "no", "{failed}");
+    // Without a majority, the console cannot rule out that an earlier confirmation was recorded.
+    assert!(failed["recorded"] == "unknown" || failed["recorded"].is_null(), "{failed}");
+    assert_eq!(failed["class"], "unavailable");
     bureaus.kill("hefei");
     FOUNDERS.into_iter().for_each(|code| bureaus.start(code));
     bureaus.wait_healthy("hefei", &FOUNDERS);
@@ -277,7 +280,8 @@ fn confirming_twice_writes_one_record_also_across_a_lost_majority() {
     wait_until("it is recorded", || confirm(&id).status == 200);
     assert_eq!(confirm(&id).ok()["leaves"], json!([written(&bureaus, "hefei")[1]["leaf"]]));
 
-    assert_eq!(console.refusal("grantor", "resume", &change), "not_suspended");
+    let resumed = having_seen(&confirm(&id).ok()["leaves"][0]);
+    assert_eq!(console.refusal("grantor", "resume", &resumed), "not_suspended");
     assert_eq!(console.refusal("grantor", "suspend", &with(change.clone(), json!({"grant": 0}))), "no_grant");
     assert_eq!(Console::start(&bureaus, "bozhou").refusal("grantor", "suspend", &change), "not_own_grant");
     let typed = |number: u64| with(change.clone(), json!({"number": format!(" {number}")}));
@@ -339,15 +343,26 @@ fn a_reply_covers_only_what_was_shown_and_a_case_ends_in_a_package() {
         "past_deadline"
     );
     let case = supervisor.write("supervisor", "open-case", &open);
+    let again = supervisor.call("supervisor", "prepare/open-case", &open).json();
+    assert_eq!([&again["code"], &again["changed_by"]], [&json!("changed"), &json!(case)]);
+
     let close = json!({"case": case, "outcome": "upheld", "text": "Proven"});
     let unanswered = supervisor.prepare("supervisor", "close-case", &close);
     let answer =
         accused.write("responder", "reply", &json!({"answer": "explain", "text": "A cache", "leaf": case}));
-    assert_eq!(supervisor.call("supervisor", "confirm", &unanswered).why(), "changed");
+    assert_eq!(supervisor.call("supervisor", "confirm", &unanswered).json()["changed_by"], answer);
+    assert_eq!(supervisor.call("supervisor", "prepare/close-case", &close).json()["changed_by"], answer);
+
+    let close = with(close, json!({"seen": answer}));
     let notes = supervisor.call("supervisor", "prepare/close-case", &close).ok()["notes"].clone();
     assert_eq!(notes, json!([{"code": "case_answered", "leaves": [answer]}]));
-    supervisor.write("supervisor", "close-case", &close);
-    assert_eq!(supervisor.refusal("supervisor", "close-case", &close), "closed");
+    let closing = supervisor.write("supervisor", "close-case", &close);
+    let late = json!({"answer": "deny", "text": "No cache", "leaf": case, "seen": answer});
+    assert_eq!(accused.call("responder", "prepare/reply", &late).json()["changed_by"], closing);
+    assert_eq!(
+        supervisor.refusal("supervisor", "close-case", &with(close, json!({"seen": closing}))),
+        "closed"
+    );
     let closed = printed(&bureaus, "bozhou", &format!("case show {case}"));
     assert_eq!(
         (&closed["closing"]["outcome"], &closed["replies"][0]["text"]),
@@ -369,6 +384,10 @@ fn a_reviewed_denial_does_not_retract_an_acceptance_that_came_meanwhile() {
     let accepted = printed(&bureaus, "bozhou", &format!("finding accept {leaf}"))[0]["leaf"].clone();
     let refused = console.call("responder", "confirm", &id).json();
     assert_eq!((&refused["code"], &refused["recorded"]), (&json!("changed"), &json!("no")));
+    assert_eq!(refused["changed_by"], accepted);
+    assert_eq!(console.call("responder", "prepare/reply", &reply("deny")).json()["changed_by"], accepted);
+
+    let reply = |answer: &str| with(reply(answer), json!({"seen": accepted}));
     assert_eq!(console.refusal("responder", "reply", &reply("deny")), "accepted");
     let notes = console.call("responder", "prepare/reply", &reply("accept")).ok()["notes"].clone();
     assert_eq!(notes, json!([{"code": "answered", "leaves": [accepted]}]));

@@ -174,6 +174,7 @@ fn certify(bureau: &Bureau) -> anyhow::Result<()> {
     let others = [
         ("client", "client/exchange-gateway"),
         ("admin", "admin/operator"),
+        ("clerk", "clerk/console"),
         ("reader", "reader/watcher"),
         ("reporter", "reporter/gateway"),
         ("checker", "checker/gateway"),

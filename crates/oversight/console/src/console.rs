@@ -8,11 +8,11 @@ mod actor;
 mod applications;
 mod catalogue;
 pub(crate) mod confirm;
-mod drafts;
 mod export;
 mod follow_up;
 mod grants;
 mod limits;
+mod other_change;
 pub(crate) mod person;
 pub(crate) mod prepare;
 mod requests;
@@ -20,6 +20,7 @@ mod room;
 mod settings;
 mod socket;
 mod terms;
+mod write;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -34,13 +35,11 @@ use muniment_client::Client;
 use muniment_core::BureauNumber;
 use muniment_core::tag::{TagKey, TagKeys, Year};
 use muniment_io::{UsageError, now};
-use parking_lot::Mutex;
 use tokio::net::UnixListener;
 use tokio::sync::Semaphore;
 
 pub(crate) use self::access::Staff;
 pub use self::actor::{Trace, who};
-use self::drafts::Drafts;
 use self::limits::Limits;
 use self::prepare::route;
 use self::room::Room;
@@ -74,7 +73,6 @@ struct Console {
     login: Login,
     limits: Limits,
     room: Room,
-    drafts: Mutex<Drafts>,
     exports: Arc<Semaphore>,
 }
 
@@ -93,7 +91,6 @@ impl Console {
             login,
             limits: Limits::default(),
             room: Room::of_console(),
-            drafts: Mutex::default(),
             exports: Arc::new(Semaphore::new(1)),
         });
 

@@ -3,7 +3,7 @@
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use muniment_client::{Class, QueryError};
-use muniment_core::Reason;
+use muniment_core::{LeafIndex, Reason};
 use muniment_findings::{Refusal, RequestError};
 use muniment_io::{UsageError, console};
 use serde::Serialize;
@@ -76,7 +76,7 @@ impl From<muniment_findings::RefusalCode> for Code {
     }
 }
 
-/// Whether a confirmation that failed has left records in the ledger.
+/// Whether the confirmations of a write, the last of which has failed, have left records in the ledger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "lowercase")]
@@ -103,6 +103,10 @@ pub(crate) struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub(crate) recorded: Option<Recorded>,
+    /// The record that has changed the object of a refused write.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub(crate) changed_by: Option<u64>,
     /// Only for an unlisted person, who needs it to be listed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
@@ -135,6 +139,7 @@ impl Failure {
             code: None,
             leaves: Vec::new(),
             recorded: None,
+            changed_by: None,
             subject: None,
             progress: None,
         }))
@@ -150,6 +155,12 @@ impl Failure {
 
         let mut failure = Self::new(status, FailureClass::Refused, message);
         failure.0.code = Some(code);
+        failure
+    }
+
+    pub(crate) fn changed(by: LeafIndex, message: String) -> Self {
+        let mut failure = Self::refused(Code::Changed, message);
+        failure.0.changed_by = Some(by.0);
         failure
     }
 
@@ -180,6 +191,9 @@ impl From<muniment_reader::Error> for Failure {
         let message = console::describe(&error);
         if let muniment_reader::Error::OldRules { .. } = error {
             return Self::refused(Code::OldRules, message);
+        }
+        if let muniment_reader::Error::Changed(change) = &error {
+            return Self::changed(change.leaf, message);
         }
 
         let mut failure = Self::of_class(error.class(), message);

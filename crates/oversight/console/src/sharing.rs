@@ -24,7 +24,6 @@ use muniment_sharing::{Event, Sharing};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-pub(crate) use self::json::last_leaf;
 use self::json::{
     ApplicationJson, DutyJson, EntryJson, EventJson, GrantChangeJson, GrantJson, LicenceTermJson,
 };

@@ -5,7 +5,7 @@ metadata:
   labels: &labels
     app.kubernetes.io/name: muniment-console
 spec:
-  # A prepared write is in one pod's memory, and an old pod would still admit a removed person.
+  # An old pod would still admit a removed person.
   replicas: 1
   strategy: { type: Recreate }
   selector:

@@ -18,7 +18,6 @@ import { EventLine, HistoryCard } from "../sharing/history";
 import { APPLICATION_TONES, DataSets } from "../sharing/inline";
 import { readApplications, readItems } from "../sharing/things";
 import { WriteButton } from "../write/host";
-import { typedTerms } from "../write/values";
 
 interface Props {
   of: Application;
@@ -59,7 +58,7 @@ function Actions({ of, items }: Props): JSX.Element {
           <WriteButton
             label={text.approve}
             target={{ route: "approve", application }}
-            terms={typedTerms(of)}
+            terms={of}
             items={items}
             subject={subject}
           />

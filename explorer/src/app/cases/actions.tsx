@@ -34,15 +34,24 @@ export function CaseActions({ of }: { of: Case }): JSX.Element {
   const canClose = of.state !== "closed" && of.supervisor === supervisor;
   const shared = { about: `${cases.case} ${of.leaf}`, subject: <Subject of={of} /> };
   const followUps = [...of.replies, ...(of.closing ? [of.closing] : [])].map(({ leaf }) => leaf);
+  const seen = of.replies.at(-1)?.leaf;
   return (
     <>
       {(canReply || canClose) && (
         <div class="actions write-actions">
           {canReply && (
-            <WriteButton label={text.replyToCase} target={{ route: "reply", leaf: of.leaf }} {...shared} />
+            <WriteButton
+              label={text.replyToCase}
+              target={{ route: "reply", leaf: of.leaf, seen }}
+              {...shared}
+            />
           )}
           {canClose && (
-            <WriteButton label={text.closeCase} target={{ route: "close-case", case: of.leaf }} {...shared} />
+            <WriteButton
+              label={text.closeCase}
+              target={{ route: "close-case", case: of.leaf, seen }}
+              {...shared}
+            />
           )}
         </div>
       )}

@@ -45,7 +45,7 @@ function Actions({ entry }: { entry: Entry }): JSX.Element {
       {isShared && mayApply && (
         <WriteButton
           label={text.apply}
-          target={{ route: "apply", data_set }}
+          target={{ route: "apply", data_set, seen: entry.last_leaf }}
           items={items}
           subject={subject}
         />
@@ -53,7 +53,7 @@ function Actions({ entry }: { entry: Entry }): JSX.Element {
       {isShared && isProvider && (
         <WriteButton
           label={text.grant}
-          target={{ route: "grant", data_set }}
+          target={{ route: "grant", data_set, seen: entry.last_leaf }}
           items={items}
           subject={subject}
         />
@@ -68,7 +68,7 @@ function Actions({ entry }: { entry: Entry }): JSX.Element {
           />
           <WriteButton
             label={text.withdrawEntry}
-            target={{ route: "withdraw-entry", data_set }}
+            target={{ route: "withdraw-entry", data_set, seen: entry.last_leaf }}
             subject={subject}
           />
         </>

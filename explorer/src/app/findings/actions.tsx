@@ -56,7 +56,7 @@ export function FindingActions({ finding }: { finding: Finding }): JSX.Element |
         <WriteButton
           label={isUnanswered ? text.reply : text.replyAgain}
           about={about}
-          target={{ route: "reply", leaf, type }}
+          target={{ route: "reply", leaf, type, seen: reply?.leaf }}
           subject={subject}
         />
       )}
@@ -64,7 +64,7 @@ export function FindingActions({ finding }: { finding: Finding }): JSX.Element |
         <WriteButton
           label={text.openCase}
           about={about}
-          target={{ route: "open-case", leaves: [leaf] }}
+          target={{ route: "open-case", leaves: [leaf], seen: finding.case?.leaf }}
           initial={{ against: bureau ?? undefined, type }}
           subject={subject}
         />
@@ -90,7 +90,11 @@ export function JointCaseActions({ findings }: { findings: readonly Finding[] })
           text.openJointCase(leaves.length),
           text.group(types[type], words.concerned(bureau)),
         )}
-        target={{ route: "open-case", leaves }}
+        target={{
+          route: "open-case",
+          leaves,
+          seen: Math.max(...group.map((finding) => finding.case?.leaf ?? 0)),
+        }}
         initial={{ against: bureau, type }}
         subject={
           <div class="draft-record">

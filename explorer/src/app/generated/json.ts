@@ -363,7 +363,7 @@ export type Note = Readonly<{ code: NoteCode, leaves: ReadonlyArray<number>, }>;
 /**
  * A consequence of a reply, a case or a closing that the person may not expect.
  */
-export type NoteCode = "still_accepted" | "own_party" | "retracts" | "corrected" | "uncovered" | "answered" | "case_closed" | "case_answered" | "left_out";
+export type NoteCode = "still_accepted" | "own_party" | "retracts" | "corrected" | "uncovered" | "answered" | "case_answered" | "left_out";
 
 /**
  * The findings of one type between two bureaus.
@@ -440,7 +440,7 @@ exchanges: ReadonlyArray<Exchange>, facts: ReadonlyArray<BureauReporting>, late_
 pilot: Pilot, reader: Audience, states: ReadonlyArray<PairStates>, }>;
 
 /**
- * Whether a confirmation that failed has left records in the ledger.
+ * Whether the confirmations of a write, the last of which has failed, have left records in the ledger.
  */
 export type Recorded = "no" | "partly" | "unknown";
 
@@ -518,6 +518,10 @@ records: ReadonlyArray<string>,
 covers: number, readers: Readers, notes: ReadonlyArray<Note>, warnings: ReadonlyArray<Warning>, }>;
 
 export type SentProblem = Readonly<{ class: FailureClass, reason: string | null, message: string, advice: string | null, code?: string, leaves?: ReadonlyArray<number>, recorded?: Recorded,
+/**
+ * The record that has changed the object of a refused write.
+ */
+changed_by?: number,
 /**
  * Only for an unlisted person, who needs it to be listed.
  */

@@ -10,7 +10,6 @@ import type { Grant, Item } from "../generated/json";
 import { PartyFact } from "../sharing/facts";
 import { DataSets } from "../sharing/inline";
 import { WriteButton } from "../write/host";
-import { typedTerms } from "../write/values";
 
 export function GrantActions({ grant, items }: { grant: Grant; items: readonly Item[] }): JSX.Element | null {
   const text = useText(ACTION_TEXT);
@@ -28,6 +27,7 @@ export function GrantActions({ grant, items }: { grant: Grant; items: readonly I
       </Facts>
     </div>
   );
+  const shown = { grant: grant.leaf, seen: grant.last_leaf };
   const steps = [grant.state === "suspended" ? "resume" : "suspend", "revoke"] as const;
 
   return (
@@ -35,8 +35,8 @@ export function GrantActions({ grant, items }: { grant: Grant; items: readonly I
       {mayAmend && (
         <WriteButton
           label={text.amend}
-          target={{ route: "amend", grant: grant.leaf, seen: grant.last_leaf }}
-          terms={typedTerms(grant.scheduled_terms ?? grant.terms)}
+          target={{ route: "amend", ...shown }}
+          terms={grant.scheduled_terms ?? grant.terms}
           items={items}
           subject={subject}
         />
@@ -46,7 +46,8 @@ export function GrantActions({ grant, items }: { grant: Grant; items: readonly I
           <WriteButton
             key={route}
             label={text[route]}
-            target={{ route, grant: grant.leaf }}
+            target={route === "resume" ? { route, ...shown } : { route, grant: grant.leaf }}
+            items={items}
             subject={subject}
           />
         ))}

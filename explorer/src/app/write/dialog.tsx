@@ -5,6 +5,7 @@ import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 
 import { WRITE_TEXT } from "../../text/write";
 import { useText } from "../../ui/preferences";
+import { Notice } from "../../ui/status";
 import { problemOf } from "../data/api";
 import { reloadPage } from "../route";
 import { confirm, prepare } from "./calls";
@@ -19,7 +20,8 @@ import type { Task } from "./task";
 interface Props {
   task: Task;
   initial: Progress;
-  onClosed: (progress: Progress) => void;
+  /** It gets no progress if the person has cancelled. */
+  onClosed: (progress: Progress | undefined) => void;
 }
 
 export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
@@ -27,6 +29,7 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
   const [progress, setProgress] = useState(initial);
   const [isBusy, setBusy] = useState(false);
   const dialog = useRef<HTMLDialogElement>(null);
+  const isCancelled = useRef(false);
   const { step, draft, problem } = progress;
   const isConfirming = isBusy && step === "review";
 
@@ -54,10 +57,14 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
       (error: unknown) => afterFailedConfirm(reviewing, problemOf(error), task),
     );
   const close = (): void => dialog.current?.close();
+  const cancel = (): void => {
+    isCancelled.current = true;
+    close();
+  };
   const closed = (): void => {
     // A telephone's Back gesture closes a dialog without a key.
     if (isConfirming) return dialog.current?.showModal();
-    onClosed(progress);
+    onClosed(isCancelled.current ? undefined : progress);
     if (doubtOf(progress) ?? needsReload(problem)) reloadPage();
     // The reload has removed the button that opened the dialog.
     else if (step === "result") document.querySelector("h1")?.focus();
@@ -74,7 +81,10 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
         <h2 id={id} tabIndex={-1}>
           {text.titles[task.target.route]} <span class="muted">{text.steps[step]}</span>
         </h2>
-        {problem && <Failure problem={problem} doubt={doubtOf(progress)} reload={close} />}
+        {problem && (
+          <Failure problem={problem} doubt={doubtOf(progress)} items={task.items ?? []} reload={close} />
+        )}
+        {progress.step === "form" && progress.isResumed && <Notice tone="plain" title={text.resumed} />}
         {progress.step === "form" && (
           <WriteForm
             task={task}
@@ -82,7 +92,7 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
             isBusy={isBusy}
             change={(change) => setProgress((now) => ({ ...now, draft: { ...now.draft, ...change } }))}
             submit={() => advance(toReview)}
-            cancel={close}
+            cancel={cancel}
           />
         )}
         {progress.step === "review" && (

@@ -13,26 +13,40 @@ import { SCHEMA_TEXT } from "../../text/schema";
 import { Quoted } from "../../ui/inline";
 import { Fact } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import type { Item, Period } from "../generated/json";
+import type { Item, Period, Terms } from "../generated/json";
 import { DescriptionFacts, TermsFacts, WishFacts } from "../sharing/facts";
 import { SHARE_CLASSES } from "../sharing/things";
+import type { Description } from "../sharing/things";
 
 function periodOf(stated: StatedPeriod | undefined): Period {
   return { from_ms: Number(stated?.fromMs ?? 0), to_ms: Number(stated?.toMs ?? 0) };
 }
 
+export function descriptionOf(entry: CataloguePublished): Description {
+  const share_class = SHARE_CLASSES.find((name) => ShareClass[name] === entry.shareClass) ?? "NOT_SHARED";
+  return { ...entry, data_set: entry.dataSet, share_class, personal_data: entry.personalData };
+}
+
+export function termsOf(terms: AuthorisationGranted): Terms {
+  return {
+    ...terms,
+    data_sets: terms.dataSets,
+    basis: terms.legalBasis,
+    period: periodOf(terms.valid),
+    quota_rows: Number(terms.quotaRows),
+    onward_allowed: terms.onwardAllowed,
+  };
+}
+
 export function DraftEntry({ entry }: { entry: CataloguePublished }): JSX.Element {
   const { field } = useText(SCHEMA_TEXT);
-  const share_class = SHARE_CLASSES.find((name) => ShareClass[name] === entry.shareClass) ?? "NOT_SHARED";
 
   return (
     <>
       <Fact name={field("title")}>
         <Quoted text={entry.title} />
       </Fact>
-      <DescriptionFacts
-        of={{ ...entry, data_set: entry.dataSet, share_class, personal_data: entry.personalData }}
-      />
+      <DescriptionFacts of={descriptionOf(entry)} />
     </>
   );
 }
@@ -54,13 +68,5 @@ export function DraftTerms({
   terms: AuthorisationGranted;
   items: readonly Item[];
 }): JSX.Element {
-  const of = {
-    ...terms,
-    data_sets: terms.dataSets,
-    basis: terms.legalBasis,
-    period: periodOf(terms.valid),
-    quota_rows: Number(terms.quotaRows),
-    onward_allowed: terms.onwardAllowed,
-  };
-  return <TermsFacts of={of} items={items} />;
+  return <TermsFacts of={termsOf(terms)} items={items} />;
 }

@@ -5,6 +5,7 @@ import type { JSX } from "preact";
 import { FORM_TEXT } from "../../text/forms";
 import { SCHEMA_TEXT } from "../../text/schema";
 import { useText } from "../../ui/preferences";
+import { realEdits } from "./edits";
 import { Checkbox, Options, TextField } from "./inputs";
 import { PartyField } from "./party-field";
 import type { Editing, Task } from "./task";
@@ -15,8 +16,10 @@ export function EntryFields({ task, draft, change }: Editing & { task: Task }): 
   const text = useText(FORM_TEXT);
   const { field } = useText(SCHEMA_TEXT);
 
-  const typed = { ...typedEntry(task.entry), ...draft.entry };
-  const edit = (edits: Partial<TypedEntry>): void => change({ entry: { ...draft.entry, ...edits } });
+  const opened = typedEntry(task.entry);
+  const typed = { ...opened, ...draft.entry };
+  const edit = (edits: Partial<TypedEntry>): void =>
+    change({ entry: realEdits({ ...draft.entry, ...edits }, opened) });
 
   return (
     <>

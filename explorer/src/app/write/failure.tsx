@@ -6,6 +6,8 @@ import { Fill, RecordLinks } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Refusal } from "../console/refusal";
 import type { Problem } from "../data/api";
+import type { Item } from "../generated/json";
+import { OtherChange } from "./other-change";
 import type { Doubt } from "./progress";
 
 /** These mean that the page shows an earlier state of the ledger. */
@@ -28,11 +30,13 @@ export function needsReload(problem: Problem | undefined): boolean {
 interface Props {
   problem: Problem;
   doubt: Doubt | undefined;
+  /** Gives the items their names. */
+  items: readonly Item[];
   reload: () => void;
 }
 
 /** Why a write failed, whether anything was recorded, and how to go on. */
-export function Failure({ problem, doubt, reload }: Props): JSX.Element {
+export function Failure({ problem, doubt, items, reload }: Props): JSX.Element {
   const text = useText(WRITE_TEXT);
   const isForgotten = doubt !== undefined && problem.code === "unknown_id";
   const offersReload = isForgotten || needsReload(problem);
@@ -40,6 +44,9 @@ export function Failure({ problem, doubt, reload }: Props): JSX.Element {
   return (
     <div data-failure tabIndex={-1}>
       <Refusal problem={problem}>
+        {problem.changed_by !== undefined && (
+          <OtherChange key={problem.changed_by} leaf={problem.changed_by} items={items} />
+        )}
         <p>
           <b>
             <Fill text={text.recorded[doubt?.recorded ?? "no"]} values={{ leaves }} />

@@ -2,14 +2,16 @@
 
 import type { Problem } from "../data/api";
 import type { Prepared } from "./calls";
+import { movedEntry, movedTerms } from "./edits";
 import type { Draft, Task } from "./task";
+import { typedEntry, typedTerms } from "./values";
 
 /** What an unsuccessful confirmation may have left in the ledger. */
 export type Doubt =
   { readonly recorded: "unknown" } | { readonly recorded: "partly"; readonly leaves: readonly number[] };
 
 export type Progress = { readonly draft: Draft; readonly problem?: Problem | undefined } & (
-  | { readonly step: "form" }
+  | { readonly step: "form"; readonly isResumed?: boolean }
   | { readonly step: "review"; readonly prepared: Prepared; readonly doubt?: Doubt | undefined }
   | { readonly step: "result"; readonly prepared: Prepared; readonly leaves: readonly number[] }
 );
@@ -44,15 +46,37 @@ export function afterFailedConfirm(before: Reviewing, problem: Problem, task: Ta
   return { ...before, problem, doubt: undefined };
 }
 
-/**
- * What to show when the same form is opened again. A write of unknown outcome must be confirmed again, because
- * preparing it again could record it twice. That ends only if the console has forgotten it.
- */
-export function keptOf(progress: Progress): Progress | undefined {
-  if (progress.step === "result") return undefined;
-  const isOpen = doubtOf(progress)?.recorded === "unknown" && progress.problem?.code !== "unknown_id";
+/** Whether only a further confirmation can tell if the write was recorded. */
+export function isUnsettled(progress: Progress): boolean {
+  return doubtOf(progress)?.recorded === "unknown" && progress.problem?.code !== "unknown_id";
+}
+
+/** What was typed into a form that was left, and the task for which it was typed. */
+export interface Kept {
+  readonly task: Task;
+  readonly draft: Draft;
+}
+
+function blankDraft({ initial }: Task): Draft {
+  return { text: "", ...initial };
+}
+
+/** What to keep for the next time that the form is opened. A review is never kept. */
+export function keptOf(task: Task, progress: Progress): Kept | undefined {
+  const { step, draft, problem } = progress;
+  const isBlank = JSON.stringify(draft) === JSON.stringify(blankDraft(task));
+  if (step === "result" || isUnsettled(progress) || isBlank) return undefined;
+
   // The form may be about other records next time.
-  return isOpen
-    ? progress
-    : { step: "form", draft: { ...progress.draft, hasReadCorrections: false, corrected: undefined } };
+  const unread = { hasReadCorrections: false, corrected: undefined };
+  return { task, draft: { ...draft, ...unread, shownChange: problem?.changed_by ?? draft.shownChange } };
+}
+
+/** The form with which a task starts. Its entry or its terms may have changed since something was kept. */
+export function formOf(task: Task, kept: Kept | undefined): Progress {
+  if (!kept) return { step: "form", draft: blankDraft(task) };
+
+  const entry = movedEntry(kept.draft.entry ?? {}, typedEntry(kept.task.entry), typedEntry(task.entry));
+  const terms = movedTerms(kept.draft.terms ?? {}, typedTerms(kept.task.terms), typedTerms(task.terms));
+  return { step: "form", draft: { ...kept.draft, entry, terms }, isResumed: true };
 }

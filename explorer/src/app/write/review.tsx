@@ -9,6 +9,7 @@ import { Notice } from "../../ui/status";
 import { Reason } from "../../ui/steps";
 import { thingHref } from "../route";
 import type { Prepared } from "./calls";
+import { Differences } from "./differences";
 import { DraftRecord } from "./draft-record";
 import { Effect } from "./form";
 import type { Reviewing } from "./progress";
@@ -68,6 +69,9 @@ export function Review({ task, reviewing, isBusy, confirm, back, close }: Props)
     <>
       <p>{doubt || isBusy ? text.submitted : text.notYet}</p>
       {NEED_SUBJECT.includes(task.target.route) && <WithCodes>{task.subject}</WithCodes>}
+      {records.map(({ record }) => (
+        <Differences task={task} record={record} />
+      ))}
       {records.map(({ record }, at) => (
         <DraftRecord
           record={record}

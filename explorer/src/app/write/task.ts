@@ -5,11 +5,19 @@ import type { ComponentChildren } from "preact";
 import type { Closing, FindingType, Item } from "../generated/json";
 import type { Description } from "../sharing/things";
 import { dayMs, entryRequest, refuse, termsRequest } from "./values";
-import type { TypedEntry, TypedTerms } from "./values";
+import type { KnownTerms, TypedEntry, TypedTerms } from "./values";
 
-/** The route under `/api/prepare/`, and the part of its request that the page knows. */
+/**
+ * The route under `/api/prepare/`, and the part of its request that the page knows. `seen` is the last record about
+ * the thing that the page shows. If there is a later one, the console refuses the write.
+ */
 type Target =
-  | { readonly route: "reply"; readonly leaf: number; readonly type?: FindingType }
+  | {
+      readonly route: "reply";
+      readonly leaf: number;
+      readonly type?: FindingType;
+      readonly seen: number | undefined;
+    }
   | {
       readonly route: "reply-all";
       readonly type: FindingType;
@@ -19,13 +27,16 @@ type Target =
       readonly until_ms: number;
       readonly since_ms: number | undefined;
     }
-  | { readonly route: "open-case"; readonly leaves: readonly number[] }
-  | { readonly route: "close-case"; readonly case: number }
-  | { readonly route: "suspend" | "resume" | "revoke"; readonly grant: number }
-  | { readonly route: "amend"; readonly grant: number; readonly seen: number }
+  | { readonly route: "open-case"; readonly leaves: readonly number[]; readonly seen: number | undefined }
+  | { readonly route: "close-case"; readonly case: number; readonly seen: number | undefined }
+  | { readonly route: "suspend" | "revoke"; readonly grant: number }
+  | { readonly route: "amend" | "resume"; readonly grant: number; readonly seen: number }
   | { readonly route: "publish" }
-  | { readonly route: "update-entry"; readonly data_set: string; readonly seen: number }
-  | { readonly route: "withdraw-entry" | "apply" | "grant"; readonly data_set: string }
+  | {
+      readonly route: "update-entry" | "withdraw-entry" | "apply" | "grant";
+      readonly data_set: string;
+      readonly seen: number;
+    }
   | { readonly route: "approve" | "refuse" | "withdraw-application"; readonly application: number }
   | { readonly route: "answer-objection"; readonly objection: number }
   | { readonly route: "confirm-recall"; readonly recall: number };
@@ -37,9 +48,9 @@ export interface Task {
   /** What it is about, shown above the form. */
   readonly subject: ComponentChildren;
   readonly initial?: Partial<Draft>;
-  /** The entry or the terms as they are. A draft has only the edits, so it undoes no colleague's change. */
+  /** The entry or the terms as they are. A draft has only the edits. */
   readonly entry?: Description;
-  readonly terms?: TypedTerms;
+  readonly terms?: KnownTerms;
   /** The items that the data sets have. */
   readonly items?: readonly Item[];
 }
@@ -59,6 +70,8 @@ export interface Draft {
   /** Present once the console has pointed out corrections: the records, and then the last correction. */
   readonly corrected?: readonly number[] | undefined;
   readonly hasReadCorrections?: boolean;
+  /** A change that a refusal has shown, and after which the page was loaded again. */
+  readonly shownChange?: number | undefined;
   readonly entry?: Partial<TypedEntry>;
   readonly terms?: Partial<TypedTerms>;
   /** A new entry's code. */
@@ -89,7 +102,12 @@ function endOfDayMs(day: string | undefined): number {
 }
 
 export function requestOf({ target, entry }: Task, draft: Draft): object {
-  const { route, ...known } = target;
+  const { route, ...stated } = target;
+
+  // The page of a finding does not show every reply and case that its record has.
+  const hasSeenMore = "seen" in target && (draft.shownChange ?? 0) > (target.seen ?? 0);
+  const known = hasSeenMore ? { ...stated, seen: draft.shownChange } : stated;
+
   const request = { ...known, text: draft.text };
   const corrections_until = draft.hasReadCorrections ? draft.corrected?.at(-1) : undefined;
   const terms = termsRequest(draft.terms ?? {});
@@ -119,10 +137,10 @@ export function requestOf({ target, entry }: Task, draft: Draft): object {
       return {
         code: draft.code?.normalize("NFKC").trim() || refuse("no_code"),
         provider: party,
-        entry: entryRequest(undefined, draft.entry ?? {}),
+        entry: entryRequest(undefined, draft.entry ?? {}).entry,
       };
     case "update-entry":
-      return { ...known, entry: entryRequest(entry, draft.entry ?? {}) };
+      return { ...known, ...entryRequest(entry, draft.entry ?? {}) };
     case "apply":
       return { ...request, applicant: party, terms };
     case "grant":

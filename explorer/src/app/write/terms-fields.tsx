@@ -7,10 +7,11 @@ import { SCHEMA_TEXT } from "../../text/schema";
 import { Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import type { Item } from "../generated/json";
+import { realEdits } from "./edits";
 import { Checkbox, DayField, Options, TextField } from "./inputs";
 import { PartyField } from "./party-field";
 import type { Editing, Task } from "./task";
-import { BLANK_TERMS } from "./values";
+import { typedTerms } from "./values";
 import type { TypedTerms } from "./values";
 
 interface ItemsProps {
@@ -51,8 +52,10 @@ export function TermsFields({ task, draft, change }: Editing & { task: Task }): 
   const { field } = useText(SCHEMA_TEXT);
   const { route } = task.target;
 
-  const typed = { ...(task.terms ?? BLANK_TERMS), ...draft.terms };
-  const edit = (edits: Partial<TypedTerms>): void => change({ terms: { ...draft.terms, ...edits } });
+  const opened = typedTerms(task.terms);
+  const typed = { ...opened, ...draft.terms };
+  const edit = (edits: Partial<TypedTerms>): void =>
+    change({ terms: realEdits({ ...draft.terms, ...edits }, opened) });
 
   // The terms may name items that the entry does not list.
   const listed = task.items ?? [];

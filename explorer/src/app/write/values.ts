@@ -6,6 +6,10 @@ import type { Item, Terms } from "../generated/json";
 import { parseDate } from "../search/values";
 import type { RefusalCode } from "../../text/refusals";
 import type { Description, ShareClass, Use } from "../sharing/things";
+import { lines } from "./edits";
+
+/** The terms of a grant, or those that an application asks for. */
+export type KnownTerms = Use & Partial<Terms>;
 
 export interface TypedTerms {
   /** `null` stands for all items. */
@@ -20,7 +24,7 @@ export interface TypedTerms {
   readonly isOnwardAllowed: boolean;
 }
 
-export const BLANK_TERMS: TypedTerms = {
+const BLANK_TERMS: TypedTerms = {
   items: null,
   purposes: "",
   basis: "",
@@ -48,15 +52,9 @@ export function dayMs(day: string): number {
   return parseDate(day) ?? refuse("invalid_day");
 }
 
-function lines(text: string): string[] {
-  return text
-    .split("\n")
-    .map((line) => line.trim())
-    .filter(Boolean);
-}
-
 /** The values with which a form about these terms opens. */
-export function typedTerms(terms: Use & Partial<Terms>): TypedTerms {
+export function typedTerms(terms: KnownTerms | undefined): TypedTerms {
+  if (!terms) return BLANK_TERMS;
   const { from_ms, to_ms } = terms.period;
 
   return {
@@ -101,13 +99,17 @@ export function termsRequest({
   };
 }
 
+function itemLine({ code, name }: Item): string {
+  return name ? `${code}=${name}` : code;
+}
+
 export function typedEntry(entry: Description | undefined): TypedEntry {
   return {
     title: entry?.title ?? "",
     shareClass: entry?.share_class ?? "CONDITIONAL",
     condition: entry?.condition ?? "",
     hasPersonalData: entry?.personal_data ?? false,
-    items: (entry?.items ?? []).map(({ code, name }) => (name ? `${code}=${name}` : code)).join("\n"),
+    items: (entry?.items ?? []).map(itemLine).join("\n"),
   };
 }
 
@@ -117,14 +119,24 @@ function parseItem(line: string): Item {
   return { code: code.trim(), name: name.trim() };
 }
 
-export function entryRequest(known: Description | undefined, edits: Partial<TypedEntry>): object {
-  const typed = { ...typedEntry(known), ...edits };
+/** Only what was edited is sent. Of the items, those are the new lines and the codes of the deleted ones. */
+export function entryRequest(
+  known: Description | undefined,
+  { title, shareClass, condition, hasPersonalData, items }: Partial<TypedEntry>,
+): { entry: object; removed_items: string[] } {
+  const knownLines = lines(typedEntry(known).items);
+  const typedLines = items === undefined ? knownLines : lines(items);
 
+  const codes = typedLines.map((line) => parseItem(line).code);
+  const newItems = typedLines.filter((line) => !knownLines.includes(line)).map(parseItem);
+  const isRepeated = ({ code }: Item): boolean => codes.indexOf(code) !== codes.lastIndexOf(code);
+  if (newItems.some(isRepeated)) refuse("invalid_items");
+
+  const removed = (known?.items ?? []).filter((item) => !typedLines.includes(itemLine(item).trim()));
   return {
-    title: typed.title,
-    share_class: typed.shareClass,
-    condition: typed.condition,
-    personal_data: typed.hasPersonalData,
-    items: edits.items === undefined ? (known?.items ?? []) : lines(edits.items).map(parseItem),
+    entry: { title, share_class: shareClass, condition, personal_data: hasPersonalData, items: newItems },
+    removed_items: removed
+      .map(({ code }) => code)
+      .filter((code) => !newItems.some((item) => item.code === code)),
   };
 }

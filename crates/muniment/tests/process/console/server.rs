@@ -49,9 +49,12 @@ impl Response {
     }
 }
 
+fn request(route: &str, headers: &str, body: &str) -> String {
+    format!("POST /api/{route} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len())
+}
+
 pub(super) fn post(mut stream: impl Read + Write, route: &str, headers: &str, body: &str) -> Response {
-    let request =
-        format!("POST /api/{route} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len());
+    let request = request(route, headers, body);
     // A refusal may come before the whole body is read.
     let mut response = Vec::new();
     drop(stream.write_all(request.as_bytes()));
@@ -128,6 +131,15 @@ impl Console {
 
     pub(super) fn call(&self, role: &str, route: &str, body: &Value) -> Response {
         self.send(route, &format!("{OWN_PAGE}X-Forwarded-User: {}\r\n", subject(role)), body)
+    }
+
+    /// Sends a call whose response is lost when the connection is dropped.
+    pub(super) fn call_without_reading(&self, role: &str, route: &str, body: &Value) -> UnixStream {
+        let headers = format!("{OWN_PAGE}X-Forwarded-User: {}\r\n", subject(role));
+        let mut stream = UnixStream::connect(self.dir.join("socket")).unwrap();
+
+        stream.write_all(request(route, &headers, &body.to_string()).as_bytes()).unwrap();
+        stream
     }
 
     /// Returns the request that confirms it.

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::server::Console;
 use super::{printed, written};
 use crate::bureaus::{Bureaus, FOUNDERS};
+use crate::samples::with;
 
 const BIRTHS: &str = "dataset:births";
 
@@ -46,10 +47,24 @@ fn clerks_take_a_data_set_from_the_catalogue_to_a_confirmed_recall() {
 
     let update = json!({"data_set": BIRTHS, "seen": published, "entry": described("出生证明")});
     assert_eq!(bozhou.refusal("approver", "update-entry", &update), "not_entitled");
-    hefei.write("approver", "update-entry", &update);
-    assert_eq!(hefei.refusal("approver", "update-entry", &update), "changed");
+    let updated = hefei.write("approver", "update-entry", &update);
 
-    let request = json!({"data_set": BIRTHS, "text": "", "terms": {"items": ["date"], "purposes": ["入学"]}});
+    let stale = json!({"data_set": BIRTHS, "seen": published});
+    for (console, role, route, more) in [
+        (&hefei, "approver", "update-entry", json!({"entry": {"condition": "None"}})),
+        (&hefei, "approver", "withdraw-entry", json!({"text": "Ended"})),
+        (&hefei, "approver", "grant", json!({"grantee": "bozhou", "terms": {}})),
+        (&bozhou, "applicant", "apply", json!({"text": "", "terms": {"purposes": ["入学"]}})),
+    ] {
+        let refused = console.call(role, &format!("prepare/{route}"), &with(stale.clone(), more)).json();
+        assert_eq!(
+            [&refused["code"], &refused["changed_by"]],
+            [&json!("changed"), &json!(updated)],
+            "{route}"
+        );
+    }
+
+    let request = json!({"data_set": BIRTHS, "seen": updated, "text": "", "terms": {"items": ["date"], "purposes": ["入学"]}});
     let application = bozhou.write("applicant", "apply", &request);
     assert_eq!(bozhou.refusal("applicant", "apply", &request), "already_applied");
 
@@ -63,8 +78,8 @@ fn clerks_take_a_data_set_from_the_catalogue_to_a_confirmed_recall() {
 
     let refusal = hefei.prepare("approver", "refuse", &json!({"application": application, "text": "No"}));
     let grant = hefei.write("approver", "approve", &approval);
-    assert_eq!(hefei.call("approver", "confirm", &refusal).why(), "changed");
-    assert_eq!(hefei.refusal("approver", "approve", &approval), "decided");
+    assert_eq!(hefei.call("approver", "confirm", &refusal).json()["changed_by"], grant);
+    assert_eq!(hefei.call("approver", "prepare/approve", &approval).json()["changed_by"], grant);
 
     let amendment = json!({"grant": grant, "seen": grant, "text": "More", "terms": {"quota_rows": 80}});
     hefei.write("approver", "amend", &amendment);
@@ -78,7 +93,7 @@ fn clerks_take_a_data_set_from_the_catalogue_to_a_confirmed_recall() {
     assert_eq!(read(&wuhu, "grants", json!({"leaf": grant}))["grants"], json!([]));
     assert_eq!(read(&wuhu, "applications", json!({"with_closed": true}))["applications"], json!([]));
 
-    let second = json!({"data_set": BIRTHS, "grantee": "bozhou", "terms": {}});
+    let second = json!({"data_set": BIRTHS, "seen": updated, "grantee": "bozhou", "terms": {}});
     let warning = &hefei.call("approver", "prepare/grant", &second).ok()["warnings"][0];
     assert_eq!([&warning["code"], &warning["leaves"]], [&json!("parallel"), &json!([grant])]);
 
@@ -87,6 +102,26 @@ fn clerks_take_a_data_set_from_the_catalogue_to_a_confirmed_recall() {
     assert_eq!(hefei.refusal("applicant", "confirm-recall", &confirmation), "not_entitled");
     bozhou.write("applicant", "confirm-recall", &confirmation);
     assert_eq!(read(&bozhou, "waiting", json!({}))["tasks"], json!([]));
+}
+
+#[test]
+fn an_update_changes_only_what_it_names_and_can_remove_the_name_of_an_item() {
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
+    let console = Console::start_as(&bureaus, "hefei", "clerk", "");
+
+    let mut record = crate::samples::published(crate::ledger::now_ms(), BIRTHS, "bureau:hefei");
+    record["catalogue_published"]["items"] = json!([
+        {"code": "a", "name": "甲", "sensitivity": 3}, {"code": "b", "name": "乙"}, {"code": "c", "name": "丙"},
+    ]);
+    let seen = super::submit(&bureaus, "hefei", &record);
+
+    let entry = json!({"items": [{"code": "a", "name": ""}]});
+    let update = json!({"data_set": BIRTHS, "seen": seen, "entry": entry, "removed_items": ["c"]});
+    console.write("approver", "update-entry", &update);
+
+    let updated = &written(&bureaus, "hefei")[0]["record"]["catalogue_updated"]["entry"];
+    assert_eq!(updated["title"], "A register");
+    assert_eq!(updated["items"], json!([{"code": "a", "sensitivity": 3}, {"code": "b", "name": "乙"}]));
 }
 
 #[test]

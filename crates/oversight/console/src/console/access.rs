@@ -75,7 +75,7 @@ pub(crate) struct Staff {
 }
 
 impl Staff {
-    pub(super) fn demo() -> Self {
+    fn demo() -> Self {
         Self { subject: DEMO.to_owned(), roles: Role::ALL.into(), demo: true }
     }
 

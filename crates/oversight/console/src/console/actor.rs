@@ -35,14 +35,15 @@ pub(super) fn keys(api: &Api, settings: &Settings) -> Result<TagKeys, UsageError
 
 impl Console {
     /// The keys are read each time, so that a new year's needs no restart.
-    pub(super) fn tag(&self, subject: &str, at: UnixMillis) -> Result<[u8; 32], Error> {
-        let person = person(subject)?;
+    pub(super) fn keys(&self) -> Result<TagKeys, Error> {
         Ok(match &self.login {
-            Login::Proxy(file) => {
-                keys(&self.api, &Settings::read(file)?)?.tag(&person, at).map_err(Error::of_keys)?
-            }
-            Login::Demo { keys, .. } => keys.tag(&person, at).map_err(Error::of_keys)?,
+            Login::Proxy(file) => keys(&self.api, &Settings::read(file)?)?,
+            Login::Demo { keys, .. } => keys.clone(),
         })
+    }
+
+    pub(super) fn tag(&self, subject: &str, at: UnixMillis) -> Result<[u8; 32], Error> {
+        self.keys()?.tag(&person(subject)?, at).map_err(Error::of_keys)
     }
 
     /// The person's name in the log: the tag, as the JSON of a record has it.

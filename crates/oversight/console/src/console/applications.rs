@@ -6,20 +6,26 @@ use muniment_sharing::application::{Application, ApplicationFilter, Request};
 use serde::Deserialize;
 
 use super::Console;
+use super::other_change::{check_seen, last_change};
 use super::prepare::{Action, Plan, Readers, words};
 use super::settings::Role;
 use super::terms::Terms;
 use crate::failure::{Code, Failure};
 
-async fn find(sharing: &Sharing<'_>, leaf: u64) -> Result<Application, Failure> {
+/// A page offers a decision only about an application that has none.
+async fn undecided(sharing: &Sharing<'_>, leaf: u64) -> Result<Application, Failure> {
     let filter = ApplicationFilter { leaf: Some(LeafIndex(leaf)), ..ApplicationFilter::default() };
-    Ok(Box::pin(sharing.application(filter)).await?)
+    let application = Box::pin(sharing.application(filter)).await?;
+
+    check_seen(last_change(&application.dossier), None)?;
+    Ok(application)
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Apply {
     data_set: String,
+    seen: u64,
     applicant: Option<String>,
     terms: Terms,
     /// The scenario.
@@ -49,7 +55,8 @@ impl Action for Apply {
 
         let sharing = console.api.sharing().await?;
         let (draft, entries) = Box::pin(sharing.apply(request)).await?;
-        Ok(Plan::of_draft(draft, entries.iter().map(|entry| entry.dossier.first.leaf), Readers::Parties))
+        check_seen(entries.iter().filter_map(|entry| last_change(&entry.dossier)), Some(self.seen))?;
+        Ok(Plan::of_draft(draft, Readers::Parties))
     }
 }
 
@@ -67,10 +74,10 @@ impl Action for Withdraw {
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let reason = words(&self.text, false)?;
         let sharing = console.api.sharing().await?;
-        let application = find(&sharing, self.application).await?;
+        let application = undecided(&sharing, self.application).await?;
 
         let draft = sharing.withdraw_application(&application, reason)?;
-        Ok(Plan::of_draft(draft, [application.leaf()], Readers::Parties))
+        Ok(Plan::of_draft(draft, Readers::Parties))
     }
 }
 
@@ -88,10 +95,10 @@ impl Action for Approve {
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let changes = self.terms.into_changes()?;
         let sharing = console.api.sharing().await?;
-        let application = find(&sharing, self.application).await?;
+        let application = undecided(&sharing, self.application).await?;
 
         let draft = Box::pin(sharing.approve(&application, changes)).await?;
-        Ok(Plan::of_draft(draft, [application.leaf()], Readers::Grant))
+        Ok(Plan::of_draft(draft, Readers::Grant))
     }
 }
 
@@ -109,9 +116,9 @@ impl Action for Refuse {
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let reason = words(&self.text, true)?;
         let sharing = console.api.sharing().await?;
-        let application = find(&sharing, self.application).await?;
+        let application = undecided(&sharing, self.application).await?;
 
         let draft = sharing.refuse(&application, reason)?;
-        Ok(Plan::of_draft(draft, [application.leaf()], Readers::Parties))
+        Ok(Plan::of_draft(draft, Readers::Parties))
     }
 }

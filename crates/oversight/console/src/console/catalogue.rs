@@ -8,7 +8,8 @@ use muniment_sharing::catalogue::Description;
 use serde::Deserialize;
 
 use super::Console;
-use super::prepare::{Action, Plan, Readers, check_seen, short_words, words};
+use super::other_change::{check_seen, last_change};
+use super::prepare::{Action, Plan, Readers, short_words, words};
 use super::settings::Role;
 use crate::failure::{Code, Failure, invalid};
 
@@ -16,14 +17,16 @@ const TITLE_BYTES_MAX: usize = 256;
 const ITEM_CODE_BYTES_MAX: usize = 64;
 const ITEM_NAME_BYTES_MAX: usize = 256;
 
-/// All that a form says about a data set.
+/// What a form says about a data set. Whatever is absent stays as it was, or gets its default.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Described {
-    title: String,
-    share_class: String,
-    condition: String,
-    personal_data: bool,
+    title: Option<String>,
+    share_class: Option<String>,
+    condition: Option<String>,
+    personal_data: Option<bool>,
+    /// Those to add, or to give another name or none.
+    #[serde(default)]
     items: Vec<TypedItem>,
 }
 
@@ -44,13 +47,9 @@ impl TypedItem {
 
 impl Described {
     fn into_description(self) -> Result<Description, Failure> {
-        let title = short_words(&self.title, TITLE_BYTES_MAX, Code::LongTitle)?;
-        if title.is_empty() {
-            return Err(Failure::refused(Code::NoTitle, "an entry needs a title"));
-        }
-
-        let share_class = ShareClass::from_str_name(&format!("SHARE_CLASS_{}", self.share_class));
-        let share_class = share_class.filter(|class| *class != ShareClass::Unspecified);
+        let title = self.title.as_deref().map(title).transpose()?;
+        let share_class = self.share_class.as_deref().map(share_class).transpose()?;
+        let condition = self.condition.map(|condition| words(&condition, false)).transpose()?;
 
         let items = self.items.iter().map(TypedItem::to_item).collect::<Result<Vec<_>, _>>()?;
         let codes: BTreeSet<&str> = items.iter().map(|item| item.code.as_str()).collect();
@@ -58,15 +57,28 @@ impl Described {
             return Err(Failure::refused(Code::InvalidItems, "each item needs a code of its own"));
         }
 
-        Ok(Description {
-            title: Some(title),
-            share_class: Some(share_class.ok_or_else(|| invalid("unknown share class"))?),
-            condition: Some(words(&self.condition, false)?),
-            personal_data: Some(self.personal_data),
-            items,
-            ..Description::default()
-        })
+        let personal_data = self.personal_data;
+        Ok(Description { title, share_class, condition, personal_data, items, ..Description::default() })
     }
+}
+
+fn title(typed: &str) -> Result<String, Failure> {
+    let title = short_words(typed, TITLE_BYTES_MAX, Code::LongTitle)?;
+    if title.is_empty() {
+        return Err(no_title());
+    }
+    Ok(title)
+}
+
+fn no_title() -> Failure {
+    Failure::refused(Code::NoTitle, "an entry needs a title")
+}
+
+fn share_class(name: &str) -> Result<ShareClass, Failure> {
+    let class = ShareClass::from_str_name(&format!("SHARE_CLASS_{name}"));
+    Ok(class
+        .filter(|class| *class != ShareClass::Unspecified)
+        .ok_or_else(|| invalid("unknown share class"))?)
 }
 
 #[derive(Deserialize)]
@@ -83,11 +95,14 @@ impl Action for Publish {
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
         let description = self.entry.into_description()?;
-        let sharing = console.api.sharing().await?;
+        if description.title.is_none() {
+            return Err(no_title());
+        }
 
+        let sharing = console.api.sharing().await?;
         let draft =
             Box::pin(sharing.publish(self.code.trim(), self.provider.as_deref(), description)).await?;
-        Ok(Plan::of_draft(draft, [], Readers::Catalogue))
+        Ok(Plan::of_draft(draft, Readers::Catalogue))
     }
 }
 
@@ -97,6 +112,8 @@ pub(super) struct Update {
     data_set: String,
     seen: u64,
     entry: Described,
+    #[serde(default)]
+    removed_items: Vec<String>,
 }
 
 impl Action for Update {
@@ -104,17 +121,22 @@ impl Action for Update {
     const ROLE: Role = Role::Approver;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let description = self.entry.into_description()?;
+        let mut description = self.entry.into_description()?;
         let sharing = console.api.sharing().await?;
         let entry = sharing.entry(&self.data_set, None).await?;
-        check_seen(&entry.dossier, self.seen)?;
+        check_seen(last_change(&entry.dossier), Some(self.seen))?;
 
-        let is_kept = |code: &String| description.items.iter().any(|item| item.code == *code);
-        let known = entry.current.items.iter().map(|item| item.code.clone());
-        let removed: Vec<String> = known.filter(|code| !is_kept(code)).collect();
+        // An item that is only added again would keep its old name, if the new one is empty.
+        let mut removed = self.removed_items;
+        for item in &mut description.items {
+            if let Some(known) = entry.current.items.iter().find(|known| known.code == item.code) {
+                *item = Item { name: item.name.clone(), ..known.clone() };
+                removed.push(item.code.clone());
+            }
+        }
 
         let draft = Box::pin(sharing.update_entry(&entry, description, &removed)).await?;
-        Ok(Plan::of_draft(draft, [entry.dossier.first.leaf], Readers::Catalogue))
+        Ok(Plan::of_draft(draft, Readers::Catalogue))
     }
 }
 
@@ -122,6 +144,7 @@ impl Action for Update {
 #[serde(deny_unknown_fields)]
 pub(super) struct Withdraw {
     data_set: String,
+    seen: u64,
     text: String,
 }
 
@@ -133,8 +156,9 @@ impl Action for Withdraw {
         let reason = words(&self.text, true)?;
         let sharing = console.api.sharing().await?;
         let entry = sharing.entry(&self.data_set, None).await?;
+        check_seen(last_change(&entry.dossier), Some(self.seen))?;
 
         let draft = Box::pin(sharing.withdraw_entry(&entry, reason)).await?;
-        Ok(Plan::of_draft(draft, [entry.dossier.first.leaf], Readers::Catalogue))
+        Ok(Plan::of_draft(draft, Readers::Catalogue))
     }
 }

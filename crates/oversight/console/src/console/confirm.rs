@@ -1,26 +1,27 @@
 //! The second step of every write: submit the bytes that the person saw.
+//!
+//! Any confirmation may repeat an earlier one. So a failure says `recorded` only about all attempts together. Without
+//! it, this attempt wrote nothing, and nothing is known about others.
 
 use std::sync::Arc;
-use std::time::Instant;
 
 use axum::Extension;
 use axum::extract::State;
 use axum::response::Response;
 use bytes::Bytes;
-use muniment_client::{Client, Error, Submitted};
-use muniment_core::{Reason, Verdict};
+use muniment_client::{Batch, Class, Client, Error};
+use muniment_core::{Hash, Reason, Verdict};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use serde::{Deserialize, Serialize};
 
 use super::access::Staff;
-use super::drafts::{Outcome, Write};
-use super::follow_up::check_unchanged;
-use super::prepare::refusal;
+use super::other_change::explain;
+use super::write::Write;
 use super::{Console, Shared};
 use crate::api::respond;
-use crate::failure::{Failure, Recorded, invalid};
+use crate::failure::{Code, Failure, Recorded, invalid};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -41,73 +42,97 @@ pub(super) async fn confirm(
     body: Bytes,
 ) -> Result<Response, Failure> {
     let Request { id } = serde_json::from_slice(&body).map_err(invalid)?;
-    let write = console.drafts.lock().confirm(&id, &staff, Instant::now())?;
+    let keys = console.keys().map_err(|error| Failure::refused(Code::NoKey, error.to_string()))?;
+    let write = Write::from_id(&id, &keys, &staff.subject)?;
+    staff.need(write.role)?;
 
     // In a task of its own, a write is finished and logged even if the browser goes away.
-    let written = tokio::spawn(record(console, write)).await;
+    let written = tokio::spawn(record_and_log(console, staff, write)).await;
     let leaves = written.map_err(|error| Failure::from(error).with_recorded(Recorded::Unknown))??;
     respond(&ConfirmedJson { leaves })
 }
 
-async fn record(console: Arc<Console>, write: Arc<Write>) -> Result<Vec<u64>, Failure> {
-    let mut outcome = write.outcome.lock().await;
-    let was_unknown = match &*outcome {
-        Outcome::Recorded(leaves) => return Ok(leaves.clone()),
-        earlier => matches!(earlier, Outcome::Unknown),
-    };
+async fn record_and_log(console: Arc<Console>, staff: Staff, write: Write) -> Result<Vec<u64>, Failure> {
+    let result = Box::pin(record(&console, &write)).await;
 
-    if !was_unknown {
-        Box::pin(check_unchanged(&console, &write))
-            .await
-            .map_err(|failure| failure.with_recorded(Recorded::No))?;
-    }
-
-    let result = Box::pin(submit(&console.api.client, &write, was_unknown)).await;
-    let tag = console.logged(&write.subject);
+    let tag = console.logged(&staff.subject);
+    let route = &write.route;
     match &result {
-        Ok(leaves) => {
-            tracing::info!(%tag, route = write.route, ?leaves, "recorded");
-            *outcome = Outcome::Recorded(leaves.clone());
-        }
-        Err(Failure(problem)) if problem.recorded != Some(Recorded::No) => {
-            tracing::warn!(%tag, route = write.route, leaves = ?problem.leaves, "not known to be recorded in full");
-            *outcome = Outcome::Unknown;
+        Ok(leaves) => tracing::info!(%tag, route, ?leaves, "recorded"),
+        Err(Failure(problem)) if matches!(problem.recorded, Some(Recorded::Unknown | Recorded::Partly)) => {
+            tracing::warn!(%tag, route, leaves = ?problem.leaves, "not known to be recorded in full");
         }
         Err(_) => {}
     }
     result
 }
 
-async fn submit(client: &Client, write: &Write, was_unknown: bool) -> Result<Vec<u64>, Failure> {
-    // With the cosignatures, the page can verify the receipts at once, and its next answer has the records.
-    let results = match client.submit_batch(&write.batch, Level::Cosigned).await {
-        Ok(results) => results,
-        Err(error) if was_unknown => return look_up(client, write, error).await,
-        Err(error) => {
-            let recorded = if wrote_nothing(&error) { Recorded::No } else { Recorded::Unknown };
-            return Err(refusal(error).with_recorded(recorded));
-        }
-    };
+async fn record(console: &Console, write: &Write) -> Result<Vec<u64>, Failure> {
+    let client = &console.api.client;
+    let batch = write.batch(client.trust().suite);
+    let records = write.records()?;
 
-    let places = || results.iter().flatten().filter_map(|submitted: &Submitted| submitted.place);
-    for place in places().filter(|place| place.verdict != Verdict::NONE) {
-        tracing::warn!(leaf = place.leaf.0, flags = %place.verdict, "a record is flagged: check this machine's clock");
+    // It finds no change if an earlier attempt was recorded.
+    match Box::pin(write.read_point.compare(client, &records)).await {
+        Ok(()) => {}
+        Err(error @ muniment_reader::Error::Changed(_)) => {
+            return Err(Failure::from(error).with_recorded(Recorded::No));
+        }
+        Err(error) => return Err(error.into()),
     }
 
-    let leaves = Vec::from_iter(places().map(|place| place.leaf.0));
-    let is_certain = results
-        .iter()
-        .all(|result| result.as_ref().map_or_else(wrote_nothing, |submitted| submitted.place.is_some()));
-    let Some(error) = results.into_iter().find_map(Result::err) else { return Ok(leaves) };
+    let Attempt { mut leaves, errors } = Box::pin(Attempt::submit(client, &batch)).await;
+    let is_certain = errors.iter().all(wrote_nothing);
+    let is_final = is_certain && errors.iter().all(|error| error.class() != Class::Unavailable);
+    let Some(error) = errors.into_iter().next() else { return Ok(leaves.into_iter().flatten().collect()) };
 
-    let recorded = match (is_certain, leaves.is_empty()) {
-        (false, _) => Recorded::Unknown,
-        (true, true) => Recorded::No,
-        (true, false) => Recorded::Partly,
+    // After two minutes the ledger refuses the request ID, even if it has the records.
+    if is_final {
+        Box::pin(look_up(client, &batch.digests, &mut leaves)).await?;
+    }
+    let leaves = Vec::from_iter(leaves.into_iter().flatten());
+    if leaves.len() == batch.digests.len() {
+        return Ok(leaves);
+    }
+
+    let mut failure = Box::pin(explain(console, write.read_point, &records, error)).await;
+    failure.0.recorded = if !is_certain {
+        Some(Recorded::Unknown)
+    } else if !leaves.is_empty() {
+        Some(Recorded::Partly)
+    } else {
+        is_final.then_some(Recorded::No)
     };
-    let mut failure = refusal(error).with_recorded(recorded);
     failure.0.leaves = leaves;
     Err(failure)
+}
+
+/// The ledger's response to one submission.
+struct Attempt {
+    /// One for each record.
+    leaves: Vec<Option<u64>>,
+    errors: Vec<Error>,
+}
+
+impl Attempt {
+    async fn submit(client: &Client, batch: &Batch) -> Self {
+        let mut attempt = Self { leaves: vec![None; batch.records.len()], errors: Vec::new() };
+
+        // With the cosignatures, the page can verify the receipts at once, and its next answer has the records.
+        let results =
+            client.submit_batch(batch, Level::Cosigned).await.unwrap_or_else(|error| vec![Err(error)]);
+
+        for (leaf, result) in attempt.leaves.iter_mut().zip(results) {
+            let place = result.map_err(|error| attempt.errors.push(error)).ok();
+            let Some(place) = place.and_then(|submitted| submitted.place) else { continue };
+
+            if place.verdict != Verdict::NONE {
+                tracing::warn!(leaf = place.leaf.0, flags = %place.verdict, "a record is flagged: check this machine's clock");
+            }
+            *leaf = Some(place.leaf.0);
+        }
+        attempt
+    }
 }
 
 fn wrote_nothing(error: &Error) -> bool {
@@ -115,24 +140,20 @@ fn wrote_nothing(error: &Error) -> bool {
         && !matches!(error.reason(), Some(Reason::OutcomeUnknown | Reason::Internal))
 }
 
-/// Finds what an earlier attempt has recorded, after a later one failed with `error`.
-async fn look_up(client: &Client, write: &Write, error: Error) -> Result<Vec<u64>, Failure> {
-    let mut leaves = Vec::new();
-    for digest in &write.batch.digests {
-        match Box::pin(client.get(RecordName::Digest(*digest), Freshness::Linearizable)).await {
-            Ok(found) => leaves.push(found.leaf.0),
-            // Until the request ID has expired, the earlier attempt may still arrive.
-            Err(missing)
-                if missing.reason() == Some(Reason::NotFound) && error.reason() == Some(Reason::Expired) => {}
-            Err(_) => return Err(Failure::from(error).with_recorded(Recorded::Unknown)),
-        }
+/// Fills in the leaves that an earlier attempt has recorded.
+async fn look_up(client: &Client, digests: &[Hash], leaves: &mut [Option<u64>]) -> Result<(), Failure> {
+    let is_partly_recorded = leaves.iter().any(Option::is_some);
+    if is_partly_recorded {
+        // The ledger has recognised the request ID, so its results cover all attempts.
+        return Ok(());
     }
 
-    if leaves.len() == write.batch.digests.len() {
-        return Ok(leaves);
+    for (digest, leaf) in digests.iter().zip(leaves) {
+        match Box::pin(client.get(RecordName::Digest(*digest), Freshness::Linearizable)).await {
+            Ok(found) => *leaf = Some(found.leaf.0),
+            Err(error) if error.reason() == Some(Reason::NotFound) => {}
+            Err(error) => return Err(error.into()),
+        }
     }
-    let mut failure =
-        refusal(error).with_recorded(if leaves.is_empty() { Recorded::No } else { Recorded::Partly });
-    failure.0.leaves = leaves;
-    Err(failure)
+    Ok(())
 }

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use muniment_core::follow_up::{Answer, CaseGround};
+use muniment_core::follow_up::{Answer, CaseGround, ReplyNote};
+use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis, v1};
 use muniment_findings::reports::Selection;
 use muniment_findings::{Draft, Evaluator, FindingType, RefusalCode, Replying};
 use muniment_findings_cache::WithStore;
 use muniment_io::now;
-use muniment_reader::{Ledger, require_rules};
+use muniment_reader::{Ledger, Source, require_rules};
 use serde::Deserialize;
 
 use super::Console;
-use super::drafts::Write;
+use super::other_change::check_seen;
 use super::prepare::{Action, NoteCode, Plan, Readers, words};
 use super::settings::Role;
 use crate::failure::{Code, Failure, invalid};
@@ -42,36 +43,32 @@ async fn source(console: &Console) -> Result<WithStore<Ledger<'_>>, Failure> {
     Ok(console.api.for_writing().await?)
 }
 
-/// The replies and closings on which a write about some leaves depends. The other side of a dispute can add
-/// at most one, so it cannot keep a write from being confirmed.
-fn history(
-    evaluator: &Evaluator<'_>,
-    bureau: BureauNumber,
-    about: &BTreeSet<LeafIndex>,
-) -> BTreeSet<LeafIndex> {
-    let cases = || about.iter().filter_map(|leaf| evaluator.case(*leaf).ok());
-    let of_cases = cases().flat_map(|case| {
-        [case.replies.first().map(|reply| reply.leaf), case.closing.as_ref().map(|closing| closing.leaf)]
-    });
-
-    let accused = cases().filter(|case| case.accused() == Some(bureau)).flat_map(|case| &case.leaves);
-    let own = about.iter().chain(accused).flat_map(|leaf| evaluator.replies_by(bureau, *leaf));
-    own.chain(of_cases.flatten()).collect()
-}
-
-/// Fails if a reply or a closing has come since the review, from wherever it was written.
-pub(super) async fn check_unchanged(console: &Console, write: &Write) -> Result<(), Failure> {
-    let Some(reviewed) = &write.history else { return Ok(()) };
+/// Those of some replies that are later than `seen`. With `kind`, only those about findings of that type.
+async fn later_replies(
+    console: &Console,
+    replies: Vec<LeafIndex>,
+    kind: Option<FindingType>,
+    seen: Option<u64>,
+) -> Result<Vec<LeafIndex>, Failure> {
     let ledger = console.api.ledger(false);
-    let is_same =
-        history(&Evaluator::open(&ledger, UnixMillis(0)).await?, console.bureau, &write.about) == *reviewed;
-    is_same
-        .then_some(())
-        .ok_or_else(|| Failure::refused(Code::Changed, "a reply or a closing has come since the review"))
+    let mut later = Vec::new();
+
+    for leaf in replies.into_iter().filter(|leaf| Some(leaf.0) > seen) {
+        let body = Source::get(&ledger, leaf).await?.record.and_then(|record| record.body);
+        let Some(Body::Annotated(reply)) = body else { continue };
+
+        let answered = ReplyNote::parse(&reply.note).map(|note| note.kind);
+        later.extend((kind.is_none() || kind == answered).then_some(leaf));
+    }
+    Ok(later)
 }
 
-fn of_replies(evaluator: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
-    let about = drafts.iter().flat_map(|draft| draft.leaves.iter().copied()).collect();
+fn answered(drafts: &[Draft]) -> BTreeSet<LeafIndex> {
+    drafts.iter().flat_map(|draft| draft.leaves.iter().copied()).collect()
+}
+
+fn of_replies(replying: &Replying, drafts: Vec<Draft>, readers: Readers) -> Plan {
+    let covers = answered(&drafts).len();
     let accepted = drafts.iter().flat_map(|draft| draft.still_accepted.iter().copied()).collect();
 
     // An acceptance is refused until the corrections are read. A denial must not be held up by them.
@@ -81,15 +78,8 @@ fn of_replies(evaluator: &Evaluator<'_>, replying: &Replying, drafts: Vec<Draft>
         .filter(|_| replying.answer != Answer::Accept);
     let notes = vec![(NoteCode::StillAccepted, accepted), (NoteCode::Corrected, corrected.collect())];
 
-    let history = Some(history(evaluator, replying.bureau, &about));
-    Plan {
-        records: drafts.into_iter().map(|draft| draft.record).collect(),
-        about,
-        readers,
-        notes,
-        warnings: Vec::new(),
-        history,
-    }
+    let records = drafts.into_iter().map(|draft| draft.record).collect();
+    Plan { records, covers, readers, notes, warnings: Vec::new() }
 }
 
 /// A reply to one finding, or to a case.
@@ -99,6 +89,8 @@ pub(super) struct Reply {
     answer: String,
     text: String,
     leaf: u64,
+    /// The last reply that the page showed.
+    seen: Option<u64>,
     r#type: Option<String>,
     #[serde(default)]
     retract: bool,
@@ -113,27 +105,26 @@ impl Action for Reply {
         let replying = replying(console, &self.answer, &self.text, self.corrections_until)?;
         let replying = Replying { retract: self.retract, ..replying };
         let leaf = LeafIndex(self.leaf);
-        let types = Vec::from_iter(self.r#type.as_deref().map(finding_type).transpose()?);
-        let selection = Selection { types, ..Selection::default() };
+        let kind = self.r#type.as_deref().map(finding_type).transpose()?;
+        let selection = Selection { types: Vec::from_iter(kind), ..Selection::default() };
 
         let source = source(console).await?;
         let mut evaluator = source.evaluator().await?;
+
+        let replies = Vec::from_iter(evaluator.replies_by(console.bureau, leaf));
+        let last_reply = replies.last().copied();
+        let closing = evaluator.case(leaf).ok().and_then(|case| Some(case.closing.as_ref()?.leaf));
+        let later = later_replies(console, replies, kind, self.seen).await?;
+        check_seen(later.into_iter().chain(closing), self.seen)?;
+
         let drafts = Box::pin(replying.to_leaves(&mut evaluator, &[leaf].into(), &selection)).await?;
 
         // Retractions of a case's records are replies to those records.
         let is_to_case = evaluator.case(leaf).is_ok() && drafts.len() == 1;
-        let mut plan = of_replies(
-            &evaluator,
-            &replying,
-            drafts,
-            if is_to_case { Readers::Case } else { Readers::Record },
-        );
+        let readers = if is_to_case { Readers::Case } else { Readers::Record };
 
-        // The person's page may be older than these.
-        let closing = evaluator.case(leaf).ok().and_then(|case| Some(case.closing.as_ref()?.leaf));
-        plan.notes
-            .push((NoteCode::Answered, Vec::from_iter(evaluator.replies_by(console.bureau, leaf).last())));
-        plan.notes.push((NoteCode::CaseClosed, Vec::from_iter(closing)));
+        let mut plan = of_replies(&replying, drafts, readers);
+        plan.notes.push((NoteCode::Answered, Vec::from_iter(last_reply)));
         Ok(plan)
     }
 }
@@ -182,12 +173,13 @@ impl Action for ReplyAll {
         let mut evaluator = source.evaluator().await?;
         let drafts = Box::pin(replying.to_unanswered(&mut evaluator, &period, &selection)).await?;
 
-        let mut plan = of_replies(&evaluator, &replying, drafts, Readers::Record);
+        let about = answered(&drafts);
+        let mut plan = of_replies(&replying, drafts, Readers::Record);
         let shown = selection.leaves.iter().copied().map(LeafIndex);
-        plan.notes.push((NoteCode::LeftOut, shown.filter(|leaf| !plan.about.contains(leaf)).collect()));
+        plan.notes.push((NoteCode::LeftOut, shown.filter(|leaf| !about.contains(leaf)).collect()));
 
         // Without leaves, the period keeps out later records, but not older ones that have become findings.
-        if !(1..=self.count).contains(&plan.about.len()) {
+        if !(1..=self.count).contains(&about.len()) {
             return Err(Failure::refused(Code::Changed, "the findings have changed since they were shown"));
         }
         Ok(plan)
@@ -206,6 +198,8 @@ async fn check_supervisor(console: &Console) -> Result<(), Failure> {
 #[serde(deny_unknown_fields)]
 pub(super) struct OpenCase {
     leaves: Vec<u64>,
+    /// The last case about one of these findings that the page showed.
+    seen: Option<u64>,
     against: u32,
     r#type: String,
     answer_by_ms: u64,
@@ -237,18 +231,33 @@ impl Action for OpenCase {
         let mut evaluator = source.evaluator().await?;
         let ground =
             CaseGround { bureau: evaluator.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
+        check_seen(own_cases(&evaluator, console.bureau, &ground, &about), self.seen)?;
+
         let (record, is_party) = Box::pin(evaluator.opening(&ground, &about)).await?;
 
         let notes = Vec::from_iter(is_party.then(|| (NoteCode::OwnParty, about.iter().copied().collect())));
         Ok(Plan {
             records: vec![record],
-            about,
+            covers: about.len(),
             readers: Readers::Case,
             notes,
             warnings: Vec::new(),
-            history: None,
         })
     }
+}
+
+/// The supervisor's cases that accuse the same bureau of the same, about any of some records.
+fn own_cases(
+    evaluator: &Evaluator<'_>,
+    supervisor: BureauNumber,
+    ground: &CaseGround,
+    about: &BTreeSet<LeafIndex>,
+) -> Vec<LeafIndex> {
+    let is_same = |other: &CaseGround| other.bureau == ground.bureau && other.kind == ground.kind;
+
+    let own = evaluator.cases().filter(|case| case.supervisor == supervisor.0);
+    let alike = own.filter(|case| case.ground.as_ref().is_some_and(is_same));
+    alike.filter(|case| case.leaves.iter().any(|leaf| about.contains(leaf))).map(|case| case.leaf).collect()
 }
 
 #[derive(Clone, Copy, Deserialize)]
@@ -273,6 +282,8 @@ impl From<Decision> for v1::Result {
 #[serde(deny_unknown_fields)]
 pub(super) struct CloseCase {
     case: u64,
+    /// The last reply that the page showed.
+    seen: Option<u64>,
     outcome: Decision,
     text: String,
     corrections_until: Option<u64>,
@@ -297,6 +308,12 @@ impl Action for CloseCase {
             ));
         }
 
+        // Later replies do not count, or the accused could keep the case open.
+        let opened = evaluator.case(case)?;
+        let first_reply = opened.replies.first().map(|reply| reply.leaf);
+        let closing = opened.closing.as_ref().map(|closing| closing.leaf);
+        check_seen(first_reply.into_iter().chain(closing), self.seen)?;
+
         let (record, uncovered) =
             Box::pin(evaluator.closing(case, (outcome, text), self.corrections_until.map(LeafIndex))).await?;
 
@@ -309,15 +326,6 @@ impl Action for CloseCase {
             (NoteCode::Uncovered, uncovered),
         ];
 
-        let about = BTreeSet::from([case]);
-        let history = Some(history(&evaluator, console.bureau, &about));
-        Ok(Plan {
-            records: vec![record],
-            about,
-            readers: Readers::Case,
-            notes,
-            warnings: Vec::new(),
-            history,
-        })
+        Ok(Plan { records: vec![record], covers: 1, readers: Readers::Case, notes, warnings: Vec::new() })
     }
 }

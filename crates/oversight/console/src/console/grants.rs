@@ -7,7 +7,8 @@ use muniment_sharing::{RefusalCode, Sharing};
 use serde::Deserialize;
 
 use super::Console;
-use super::prepare::{Action, Plan, Readers, check_seen, words};
+use super::other_change::{check_seen, last_change};
+use super::prepare::{Action, Plan, Readers, words};
 use super::settings::Role;
 use super::terms::Terms;
 use crate::failure::{Code, Failure};
@@ -36,13 +37,13 @@ async fn own_grant(console: &Console, sharing: &Sharing<'_>, leaf: u64) -> Resul
     })
 }
 
-/// The step takes effect when the ledger accepts it.
-async fn plan_step(console: &Console, leaf: u64, step: Step, reason: String) -> Result<Plan, Failure> {
+/// A suspension or a revocation. A leak must not wait, so it is planned whatever the person has seen.
+async fn plan_stop(console: &Console, leaf: u64, step: Step, reason: String) -> Result<Plan, Failure> {
     let sharing = console.api.sharing().await?;
     let grant = own_grant(console, &sharing, leaf).await?;
 
     let draft = Box::pin(sharing.change_grant(&grant, step, None, reason)).await?;
-    Ok(Plan::of_draft(draft, [grant.leaf()], Readers::Grant))
+    Ok(Plan::of_draft(draft, Readers::Grant))
 }
 
 /// A grant that answers no application.
@@ -50,6 +51,7 @@ async fn plan_step(console: &Console, leaf: u64, step: Step, reason: String) -> 
 #[serde(deny_unknown_fields)]
 pub(super) struct Give {
     data_set: String,
+    seen: u64,
     grantee: String,
     terms: Terms,
 }
@@ -62,10 +64,11 @@ impl Action for Give {
         let changes = self.terms.into_changes()?;
         let sharing = console.api.sharing().await?;
         let entry = sharing.entry(&self.data_set, None).await?;
+        check_seen(last_change(&entry.dossier), Some(self.seen))?;
 
         let changes = Changes { added_data_sets: vec![entry.current.data_set], ..changes };
         let draft = Box::pin(sharing.grant(&self.grantee, changes)).await?;
-        Ok(Plan::of_draft(draft, [entry.dossier.first.leaf], Readers::Grant))
+        Ok(Plan::of_draft(draft, Readers::Grant))
     }
 }
 
@@ -89,11 +92,11 @@ impl Action for Amend {
 
         let sharing = console.api.sharing().await?;
         let grant = own_grant(console, &sharing, self.grant).await?;
-        check_seen(&grant.dossier, self.seen)?;
+        check_seen(last_change(&grant.dossier), Some(self.seen))?;
 
         let effective = self.effective_ms.map(UnixMillis);
         let draft = Box::pin(sharing.amend(&grant, changes, effective, reason)).await?;
-        Ok(Plan::of_draft(draft, [grant.leaf()], Readers::Grant))
+        Ok(Plan::of_draft(draft, Readers::Grant))
     }
 }
 
@@ -109,7 +112,7 @@ impl Action for Suspend {
     const ROLE: Role = Role::Grantor;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        plan_step(console, self.grant, Step::Suspend, words(&self.text, true)?).await
+        plan_stop(console, self.grant, Step::Suspend, words(&self.text, true)?).await
     }
 }
 
@@ -117,6 +120,7 @@ impl Action for Suspend {
 #[serde(deny_unknown_fields)]
 pub(super) struct Resume {
     grant: u64,
+    seen: u64,
     text: String,
 }
 
@@ -125,7 +129,14 @@ impl Action for Resume {
     const ROLE: Role = Role::Grantor;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        plan_step(console, self.grant, Step::Resume, words(&self.text, true)?).await
+        let reason = words(&self.text, true)?;
+
+        let sharing = console.api.sharing().await?;
+        let grant = own_grant(console, &sharing, self.grant).await?;
+        check_seen(last_change(&grant.dossier), Some(self.seen))?;
+
+        let draft = Box::pin(sharing.change_grant(&grant, Step::Resume, None, reason)).await?;
+        Ok(Plan::of_draft(draft, Readers::Grant))
     }
 }
 
@@ -148,7 +159,7 @@ impl Action for Revoke {
             return Err(Failure::refused(Code::WrongNumber, "revoking is final: type the grant's number"));
         }
 
-        plan_step(console, self.grant, Step::Revoke, reason).await
+        plan_stop(console, self.grant, Step::Revoke, reason).await
     }
 }
 

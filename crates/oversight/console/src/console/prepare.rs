@@ -1,8 +1,6 @@
 //! The first step of every write: build its records, and show them to the person.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Instant;
 
 use axum::extract::State;
 use axum::response::Response;
@@ -11,29 +9,31 @@ use axum::{Extension, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use muniment_client::{Dossier, Error};
+use muniment_client::Error;
 use muniment_core::v1::{Record, Time};
-use muniment_core::{Hash, LeafIndex, Reason};
+use muniment_core::{LeafIndex, Reason};
 use muniment_findings::RefusalCode;
 use muniment_io::now;
+use muniment_reader::ReadPoint;
 use muniment_sharing::{Draft, Warning, WarningCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::access::Staff;
 use super::actor::actor;
-use super::drafts::{Outcome, Write};
+use super::limits::BODY_BYTES_MAX;
 use super::settings::Role;
+use super::write::Write;
 use super::{Console, Shared};
 use crate::api::respond_sorted;
 use crate::failure::{Code, Failure, invalid};
-use crate::random;
-use crate::sharing::last_leaf;
 
 /// It leaves room for the fixed beginning of a reply or a case.
 const TEXT_BYTES_MAX: usize = 1_900;
 /// So many records with the longest text fit into one batch.
-const RECORDS_MAX: usize = 256;
+pub(super) const RECORDS_MAX: usize = 256;
+/// A confirmation must fit into a request.
+pub(super) const ID_BYTES_MAX: usize = BODY_BYTES_MAX - 1_024;
 
 /// The request of one route under `/api/prepare/`.
 pub(super) trait Action: DeserializeOwned + Send + 'static {
@@ -72,7 +72,6 @@ pub(super) enum NoteCode {
     Corrected,
     Uncovered,
     Answered,
-    CaseClosed,
     CaseAnswered,
     LeftOut,
 }
@@ -91,31 +90,24 @@ enum ShownWarningCode {
 pub(super) struct Plan {
     /// Without an actor or a time.
     pub(super) records: Vec<Record>,
-    pub(super) about: BTreeSet<LeafIndex>,
+    /// How many findings, records or grants it is about.
+    pub(super) covers: usize,
     pub(super) readers: Readers,
     /// The codes of consequences that the person may not expect, with their leaves. One without leaves
     /// does not apply.
     pub(super) notes: Vec<(NoteCode, Vec<LeafIndex>)>,
     /// Such consequences of a draft of `muniment-sharing`.
     pub(super) warnings: Vec<Warning>,
-    /// The replies and closings that it was drafted against. `None` if the ledger's own checks suffice.
-    pub(super) history: Option<BTreeSet<LeafIndex>>,
 }
 
 impl Plan {
-    /// `about` has the entries, applications or grants for which no other prepared write may be confirmed too.
-    pub(super) fn of_draft(
-        draft: Draft,
-        about: impl IntoIterator<Item = LeafIndex>,
-        readers: Readers,
-    ) -> Self {
+    pub(super) fn of_draft(draft: Draft, readers: Readers) -> Self {
         Self {
             records: vec![draft.record],
-            about: about.into_iter().collect(),
+            covers: 1,
             readers,
             notes: Vec::new(),
             warnings: draft.warnings.0,
-            history: None,
         }
     }
 }
@@ -132,12 +124,15 @@ async fn prepare<A: Action>(
     staff.need(A::ROLE)?;
     let action: A = serde_json::from_slice(&body).map_err(invalid)?;
 
-    let Plan { records, about, readers, notes, warnings, history } = Box::pin(action.plan(&console)).await?;
+    // Whatever changes during the plan's reads, or later, counts as unseen.
+    let read_point = ReadPoint::read(&console.api.client, console.api.freshness).await?;
+    let Plan { records, covers, readers, notes, warnings } = Box::pin(action.plan(&console)).await?;
+
+    let too_many = || {
+        Failure::refused(RefusalCode::TooManyRecords, "it needs too many records: choose a shorter period")
+    };
     if records.len() > RECORDS_MAX {
-        return Err(Failure::refused(
-            RefusalCode::TooManyRecords,
-            "it needs too many records: choose a shorter period",
-        ));
+        return Err(too_many());
     }
 
     let at = now();
@@ -146,22 +141,20 @@ async fn prepare<A: Action>(
     let complete = |record| Record { actor: Some(actor(tag)), occurred_at: Some(Time::at(at)), ..record };
     let batch = console.api.client.prepare_batch(records.into_iter().map(complete)).map_err(refusal)?;
 
-    let id = Hash(random()?).to_string();
+    let id = Write::new(A::ROLE, A::ROUTE, read_point, &batch).to_id(&console.keys()?, &staff.subject, at)?;
+    if id.len() > ID_BYTES_MAX {
+        return Err(too_many());
+    }
+
     let notes = notes.into_iter().filter(|(_, leaves)| !leaves.is_empty());
-    let shown = PreparedJson {
-        id: id.clone(),
+    respond_sorted(&PreparedJson {
+        id,
         records: batch.records.iter().map(|record| STANDARD.encode(&record.bytes)).collect(),
-        covers: about.len(),
+        covers,
         readers,
         notes: notes.map(|(code, leaves)| NoteJson { code, leaves: numbers(&leaves) }).collect(),
         warnings: warnings.into_iter().map(WarningJson::of).collect(),
-    };
-
-    let outcome = Outcome::Nothing.into();
-    let write =
-        Write { subject: staff.subject, role: A::ROLE, route: A::ROUTE, about, history, batch, outcome };
-    console.drafts.lock().add(id, write, Instant::now());
-    respond_sorted(&shown)
+    })
 }
 
 #[derive(Serialize)]
@@ -206,21 +199,13 @@ fn numbers(leaves: &[LeafIndex]) -> Vec<u64> {
     leaves.iter().map(|leaf| leaf.0).collect()
 }
 
-/// Fails if a thing has a later record than the one that the person saw. A form would otherwise undo that change.
-pub(super) fn check_seen(dossier: &Dossier, seen: u64) -> Result<(), Failure> {
-    if last_leaf(dossier) == seen {
-        return Ok(());
-    }
-    Err(Failure::refused(Code::Changed, "it has changed since it was shown"))
-}
-
 /// Gives a code to what the client or the ledger finds wrong with a record.
 pub(super) fn refusal(error: Error) -> Failure {
     let code = match error.reason() {
         Some(Reason::PersonalData) => Code::PersonalData,
         Some(Reason::InvalidRecord) => Code::InvalidText,
         // What the rules check was checked at the review too.
-        Some(Reason::DecisionRefused) => Code::Changed,
+        Some(Reason::ConditionFailed | Reason::DecisionRefused) => Code::Changed,
         Some(Reason::Expired | Reason::ClientClock) => Code::Expired,
         _ => return error.into(),
     };

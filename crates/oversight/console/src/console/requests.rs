@@ -28,7 +28,7 @@ impl Action for AnswerObjection {
         let sharing = console.api.sharing().await?;
         let objection = sharing.objection(leaf).await?;
         let draft = sharing.answer_objection(&objection, self.outcome.into(), answer)?;
-        Ok(Plan::of_draft(draft, [leaf], Readers::Parties))
+        Ok(Plan::of_draft(draft, Readers::Parties))
     }
 }
 
@@ -49,6 +49,6 @@ impl Action for ConfirmRecall {
         let sharing = console.api.sharing().await?;
 
         let (draft, _) = Box::pin(sharing.confirm_recall(leaf, Hash(self.digest))).await?;
-        Ok(Plan::of_draft(draft, [leaf], Readers::Grant))
+        Ok(Plan::of_draft(draft, Readers::Grant))
     }
 }

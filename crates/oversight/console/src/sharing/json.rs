@@ -35,7 +35,7 @@ impl DossierJson {
     }
 }
 
-pub(crate) fn last_leaf(dossier: &Dossier) -> u64 {
+fn last_leaf(dossier: &Dossier) -> u64 {
     dossier.later.last().unwrap_or(&dossier.first).leaf.0
 }
 

@@ -95,7 +95,7 @@ impl Sharing<'_> {
         Ok(self.draft(Body::CataloguePublished(description.applied_to(blank))))
     }
 
-    /// Drafts an entry's next version.
+    /// Drafts an entry's next version. An item that is both removed and added is replaced.
     ///
     /// # Errors
     /// If the entry is not the caller's to change, or nothing would change.
@@ -108,8 +108,10 @@ impl Sharing<'_> {
         self.ensure_changeable(entry)?;
         let removed = item_codes(removed_items, std::slice::from_ref(entry), ENTRY_ITEMS_MAX)?;
 
-        let mut next = changes.applied_to(entry.current.clone());
-        next.items.retain(|item| !removed.contains(&item.code));
+        let mut kept = entry.current.clone();
+        kept.items.retain(|item| !removed.contains(&item.code));
+
+        let mut next = changes.applied_to(kept);
         if next == entry.current {
             return Err(Conflict
                 .coded(RefusalCode::Unchanged, format!("that would change nothing in {}", next.data_set)));
