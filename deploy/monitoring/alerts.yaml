@@ -577,6 +577,14 @@ spec:
             summary: "Grants to {{ $labels.concerns }} that are or will be {{ $labels.action }}: {{ $value }}."
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentGrantChanged.md
 
+        - alert: MunimentGrantAtRisk
+          expr: muniment_waiting_grants_at_risk > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: "Grants to {{ $labels.concerns }} that are unusable, or will be soon ({{ $labels.risk }}): {{ $value }}."
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentGrantAtRisk.md
+
         # A bureau without a watcher has no such series. The timestamp is 0 until the first success, so `for` is also the
         # time allowed for the first poll. Without `concerns` all parts have the same labels, so restarts do not reset `for`.
         - alert: MunimentWatcherFailing

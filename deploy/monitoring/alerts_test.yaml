@@ -432,6 +432,8 @@ tests:
         values: 0 1 0x68
       - series: muniment_waiting_grant_changes{concerns="hefei", action="granted"}
         values: 1x70
+      - series: muniment_waiting_grants_at_risk{concerns="hefei", risk="quota_low"}
+        values: 0 1 0x68
       - series: muniment_findings_last_success_timestamp_seconds{concerns="hefei"}
         values: 0+60x70
       - series: muniment_waiting_last_success_timestamp_seconds{concerns="hefei"}
@@ -442,6 +444,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="MunimentReplyOwed", kind="application"}', value: 1}
           - {labels: '{alertname="MunimentGrantChanged", action="revoked"}', value: 1}
+          - {labels: '{alertname="MunimentGrantAtRisk"}', value: 1}
       - expr: group by (alertname, kind, action) (ALERTS{alertstate="firing"})
         eval_time: 2m
         exp_samples:

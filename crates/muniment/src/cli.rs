@@ -154,7 +154,7 @@ pub(crate) enum Command {
     /// Grant the use of data, and change, end or inspect grants.
     #[command(subcommand)]
     Authorisation(AuthorisationCommand),
-    /// List the replies that your bureau owes, and changes to its grants.
+    /// List the replies that your bureau owes, and news about its grants.
     Waiting(WaitingArguments),
     /// Object to a provider's data, and answer objections.
     #[command(subcommand)]

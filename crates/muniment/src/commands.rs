@@ -175,7 +175,7 @@ async fn subcommand(
         Command::Calendar(subcommand) => Box::pin(calendar::run(client, subcommand)).await,
         Command::Objection(subcommand) => Box::pin(objection::run(client, subcommand)).await,
         Command::Recall(subcommand) => Box::pin(recall::run(client, subcommand)).await,
-        Command::Waiting(arguments) => Box::pin(waiting::run(client, arguments)).await,
+        Command::Waiting(arguments) => Box::pin(waiting::run(connection, client, arguments)).await,
         Command::Licence(subcommand) => licence::run(client, subcommand).await,
         Command::Bureau(subcommand) => bureau::run(client, subcommand).await,
         Command::Party(subcommand) => Box::pin(party::run(client, subcommand)).await,

@@ -90,7 +90,7 @@ const EXAMPLES: &[(&str, &str)] = &[
         "muniment case open 17 18 --against bozhou --type outside-grant \\\n  \
          --answer-by 2027-01-15 --ground 'Used after the revocation'",
     ),
-    ("authorisation review", "muniment authorisation review --at 2027-01-01 -o csv"),
+    ("authorisation review", "muniment authorisation review --at 2026-12-31 -o csv"),
     ("report reconcile", "muniment report reconcile --since 2026-12 --by bureau"),
     ("access check", "muniment access check --data-set vaccinations --purpose care"),
     (

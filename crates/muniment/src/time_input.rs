@@ -56,6 +56,14 @@ pub(crate) fn validity_end(text: &str) -> Result<UnixMillis, String> {
     }
 }
 
+/// Parses the time of a review. A day means its last moment.
+pub(crate) fn review_time(text: &str) -> Result<UnixMillis, String> {
+    match day(text) {
+        Ok(Some(_)) => Ok(UnixMillis(validity_end(text)?.0 - 1)),
+        Ok(None) | Err(_) => first_time(text),
+    }
+}
+
 /// Parses a day, or gives `None` for a time. A month is refused, since it does not say which day is meant.
 fn day(text: &str) -> Result<Option<NaiveDate>, String> {
     if text.contains(':') {

@@ -1,6 +1,6 @@
 // The page of the access review.
 
-import { grouped, table } from "./table";
+import { counted, grouped, table } from "./table";
 
 export const REVIEW_TEXT = table(
   {
@@ -11,14 +11,19 @@ export const REVIEW_TEXT = table(
     amended: "Amended",
     marks: { no_use_reported: "No use reported", expiring: "Expiring" },
     meanings: (unused: number, expiring: number) =>
-      `“No use reported” means that neither side reported a use in the ${unused} days before. “Expiring” means that it ends within ${expiring} days. Each side reports by itself, so their figures can differ. “Rows used” is today’s count, whatever date you choose.`,
+      `“No use reported” means that neither side reported a use in the ${unused} days before. “Expiring” means that it ends within ${expiring} days. Each side reports by itself, so their figures can differ. “Rows used” is today’s count, whatever date you choose. It restarts at a grant’s first quota.`,
+    days: "Days to search for uses",
     state: "State",
     states: {
       "in force": "In force",
+      "partly in force": "Partly in force",
       "not yet": "Not yet in force",
       suspended: "Suspended",
       expired: "Expired",
       revoked: "Revoked",
+      "not shared": "Unusable: not shared",
+      "quota spent": "Unusable: quota spent",
+      "not known": "Not known to your bureau",
     },
     marked: "Marks",
     terms: "Terms",
@@ -28,11 +33,10 @@ export const REVIEW_TEXT = table(
     validFrom: "Valid from",
     ends: "Ends",
     rows: "Rows used",
-    used: (rows: number, quota: number) => `${grouped(rows)} of ${grouped(quota)}`,
+    used: (rows: number, quota: number) => grouped(rows) + (quota > 0 ? ` of ${grouped(quota)}` : ""),
     notCounted: "not known",
-    noQuota: "No quota",
-    lastUse: "Last reported use",
-    noUse: "none",
+    lastUse: (days: number) => `Last reported use within ${counted(days, "day")}`,
+    noUse: (days: number) => `none in ${counted(days, "day")}`,
     none: "No grant is in this list.",
     download: "Download this list as CSV",
   },
@@ -44,14 +48,19 @@ export const REVIEW_TEXT = table(
     amended: "条款已变更",
     marks: { no_use_reported: "未报告使用", expiring: "即将到期" },
     meanings: (unused, expiring) =>
-      `“未报告使用”指此前 ${unused} 天内双方均未报告使用。“即将到期”指将在 ${expiring} 天内终止。双方各自报告，数字可能不同。无论选择哪个日期，已用行数都是某一成员当前的计数。`,
+      `“未报告使用”指此前 ${unused} 天内双方均未报告使用。“即将到期”指将在 ${expiring} 天内终止。双方各自报告，数字可能不同。无论选择哪个日期，已用行数都是某一成员当前的计数，并在授权首次设置配额时重新开始。`,
+    days: "查找使用记录的天数",
     state: "状态",
     states: {
       "in force": "有效",
+      "partly in force": "部分有效",
       "not yet": "尚未生效",
       suspended: "已暂停",
       expired: "已到期",
       revoked: "已撤销",
+      "not shared": "不可用：已不再共享",
+      "quota spent": "不可用：配额已用完",
+      "not known": "本单位无法得知",
     },
     marked: "提示",
     terms: "条款",
@@ -61,11 +70,10 @@ export const REVIEW_TEXT = table(
     validFrom: "生效时间",
     ends: "终止时间",
     rows: "已用行数",
-    used: (rows, quota) => `${grouped(rows)}（配额 ${grouped(quota)}）`,
+    used: (rows, quota) => grouped(rows) + (quota > 0 ? `（配额 ${grouped(quota)}）` : ""),
     notCounted: "不详",
-    noQuota: "不限配额",
-    lastUse: "最近报告的使用",
-    noUse: "无",
+    lastUse: (days) => `${grouped(days)} 天内最近报告的使用`,
+    noUse: (days) => `${grouped(days)} 天内无`,
     none: "此列表中没有授权。",
     download: "导出此列表 CSV",
   },

@@ -80,7 +80,7 @@ export const WRITE_TEXT = table(
     steps: { form: "Step 1 of 3: fill in", review: "Step 2 of 3: review", result: "Step 3 of 3: result" },
     effects: {
       suspend: "From the moment that this is recorded, any use is outside the grant, until you resume it.",
-      resume: "From the moment that this is recorded, the grant is in force again.",
+      resume: "From the moment that this is recorded, the suspension is over.",
       revoke: "The grant ends when this is recorded. It can never be resumed.",
       "withdraw-entry":
         "Every later use is flagged, and waiting applications lapse. For a pause, suspend the grants instead.",
@@ -152,6 +152,8 @@ export const WRITE_TEXT = table(
       backdated:
         "It starts in the past. Any earlier use that it covers counts as your bureau’s late paperwork.",
       expired: "Its end is in the past, so it covers no further use.",
+      first_quota:
+        "This is the grant’s first quota, so counting restarts at 0. The rows used so far are not taken from it.",
       parallel: "The grantee also has grant {leaves} for this data, which this does not change.",
       still_waits: "This does not answer application {leaves}, which still waits.",
       ends_sharing: "Every further use is flagged, even under the grants {leaves}.",
@@ -216,7 +218,7 @@ export const WRITE_TEXT = table(
     },
     effects: {
       suspend: "自入账之时起至恢复之前，任何使用均属超出授权。",
-      resume: "自入账之时起，该授权重新生效。",
+      resume: "自入账之时起，暂停即告解除。",
       revoke: "该授权自入账之时起终止，且不能恢复。",
       "withdraw-entry": "此后的任何使用都将被标记，待审批的申请随之失效。如只需暂停，请暂停有关授权。",
     },
@@ -277,6 +279,7 @@ export const WRITE_TEXT = table(
     warnings: {
       backdated: "起始时间在过去。由此涵盖的既往使用将计为本单位的手续补录。",
       expired: "截止时间已过，不再涵盖此后的使用。",
+      first_quota: "这是该授权首次设置配额，行数将从 0 重新计算，此前已用的行数不计入配额。",
       parallel: "被授权方就该数据另有授权 {leaves}，本次操作不影响该授权。",
       still_waits: "本次授权不是对申请 {leaves} 的批复，该申请仍待审批。",
       ends_sharing: "此后的任何使用都将被标记，依据授权 {leaves} 的使用也不例外。",

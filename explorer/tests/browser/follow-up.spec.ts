@@ -41,7 +41,7 @@ test("the sample's cases can be filtered, and its answers are counted", async ({
   await expect(shown).toHaveText(headings("overdue"));
 
   await open("inbox?bureau=2");
-  const waiting = card(page, "Cases and findings of Bozhou Data Bureau, which alone can reply");
+  const waiting = card(page, "What waits for Bozhou Data Bureau, which alone can reply");
   const toAnswer = ["overdue", "open"].flatMap((state) => cases.filter((it) => it.state === state));
   const links = link(waiting, /^Case to answer/);
   await expect(links).toHaveCount(toAnswer.length);

@@ -37,6 +37,6 @@ test("the access review has the command line's terms, uses and marks", async ({ 
 
   await page.getByRole("textbox", { name: "Date" }).fill("2200-01-01");
   await page.getByRole("button", { name: "Review", exact: true }).click();
-  await expect(page.getByRole("heading", { name: "as of 2200-01-01 00:00:00 UTC+8" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "as of 2200-01-01 23:59:59 UTC+8" })).toBeVisible();
   await expect(page.getByRole("button", { name: "Expiring 0" })).toBeVisible();
 });

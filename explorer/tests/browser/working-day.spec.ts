@@ -381,5 +381,5 @@ test("an objection is answered, a recall confirmed, and an entry updated and wit
   await expect(page.locator(".state")).toHaveText("Withdrawn from the catalogue");
 
   await link(card(page, "Grants"), "Births").click();
-  await expect(page.locator(".state.warning")).toContainText("Births is no longer shared");
+  await expect(page.locator(".state.bad")).toContainText("Births is no longer shared");
 });

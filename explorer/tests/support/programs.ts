@@ -113,9 +113,28 @@ export class DevLedger {
   }
 
   /** By default calls have a long deadline, so that a loaded machine does not look like a lost quorum. */
-  async explore(context: string, options = ["--deadline", "120"], mode: string[] = []): Promise<Explorer> {
-    const args = [...this.connection(context), ...options, "explore", ...mode];
-    const { announced, stop } = await start("muniment", args, /http:\S+#token=[0-9a-f]{64}/);
+  explore(context: string, options = ["--deadline", "120"], mode: string[] = []): Promise<Explorer> {
+    return this.startExplorer("muniment", [...this.connection(context), ...options, "explore", ...mode]);
+  }
+
+  /** An explorer whose clock is some days ahead. It needs libfaketime. */
+  async exploreLater(context: string, days: number): Promise<Explorer> {
+    // `faketime` would run the program as its child, which stopping it would leave behind.
+    const { stdout } = await promisify(execFile)("faketime", ["-m", "-f", "+0d", "printenv", "LD_PRELOAD"]);
+    const clock = [`LD_PRELOAD=${stdout.trim()}`, `FAKETIME=+${days}d`, "FAKETIME_DONT_FAKE_MONOTONIC=1"];
+
+    return this.startExplorer("env", [
+      ...clock,
+      "muniment",
+      ...this.connection(context),
+      "--deadline",
+      "120",
+      "explore",
+    ]);
+  }
+
+  private async startExplorer(program: string, args: string[]): Promise<Explorer> {
+    const { announced, stop } = await start(program, args, /http:\S+#token=[0-9a-f]{64}/);
     const explorer = { origin: new URL(announced).origin, token: announced.slice(-64), stop };
     this.explorers.push(explorer);
     return explorer;

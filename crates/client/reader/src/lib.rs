@@ -1,8 +1,8 @@
 //! Reads a ledger's records as one bureau may see them, with their names and corrections.
 //!
 //! Owns: a [`Source`] of records, and the [`Ledger`] that proves its answers complete; who owns a name at a leaf; a
-//! record's [`Corrections`]; turning typed names into questions ([`search`]); and the English [`words`] that all
-//! outputs share.
+//! record's [`Corrections`]; the present state of a [`grant`]; turning typed names into questions ([`search`]); and
+//! the English [`words`] that all outputs share.
 //!
 //! Guarantees: the owner of a name decides whose report counts and who owes one. So a proven read recomputes the
 //! owners by replaying the governance records, instead of asking a member.
@@ -24,7 +24,7 @@ pub mod corrections;
 mod error;
 mod flagged;
 pub mod governance;
-mod grant_state;
+pub mod grant;
 mod ledger;
 pub mod licence_records;
 mod names;
@@ -41,7 +41,6 @@ pub mod words;
 pub use corrections::Corrections;
 pub use error::{Error, OnFile, Result};
 pub use flagged::flagged_among;
-pub use grant_state::{GrantState, terms_at};
 pub use ledger::{Ledger, Proof};
 pub use names::{Bureau, Bureaus, Owners, Parties, Party, Supervisors};
 pub use rules_gate::{compare_rules, require_rules};

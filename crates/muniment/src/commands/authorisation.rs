@@ -10,7 +10,8 @@ use muniment_findings::reports::{ReviewOptions, Terms, each_grant};
 use muniment_findings_cache::Need;
 use muniment_io::{console, now, utc};
 use muniment_proto::v1::AuthorisationState;
-use muniment_reader::{GrantState, Proof};
+use muniment_reader::Proof;
+use muniment_reader::grant::{GrantState, PresentGrant};
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter, Step};
 use muniment_state_machine::state::entities::Authorisation;
@@ -24,7 +25,7 @@ use super::{sheet, view};
 use crate::cli::{Connection, RowsFormat};
 use crate::commands::stale;
 use crate::exit::Exit;
-use crate::time_input::first_time;
+use crate::time_input::review_time;
 
 const COLUMNS: &[&str] = &["leaf", "state", "grantor", "grantee", "data_sets", "from", "to"];
 
@@ -71,8 +72,8 @@ pub(crate) struct ListArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ReviewArguments {
-    /// The time of the review, such as 2027-01-01. A day means its start. Default: now.
-    #[arg(long, value_name = "TIME", value_parser = first_time)]
+    /// The time of the review, such as 2026-12-31. A day means its end. Default: now.
+    #[arg(long, value_name = "TIME", value_parser = review_time)]
     at: Option<UnixMillis>,
     /// Search this many days before it for uses, and mark the grants without one.
     #[arg(long, value_name = "DAYS", default_value_t = ReviewOptions::UNUSED_DAYS, value_parser = clap::value_parser!(u32).range(1..))]
@@ -161,8 +162,16 @@ pub(crate) async fn run(
 struct ListedJson<'a> {
     #[serde(flatten)]
     record: view::RecordJson,
-    state: &'static str,
+    #[serde(flatten)]
+    present: StateJson<'a>,
     terms: Option<&'a Terms>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum StateJson<'a> {
+    Known(&'a PresentGrant),
+    Withheld { state: GrantState },
 }
 
 async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit> {
@@ -170,12 +179,13 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
     let now = now();
 
     let mut list = LongList::new(arguments.output);
-    let mut add = |record: &LedgerRecord, known: Option<&Authorisation>| {
-        let state = known.map_or("not known", |known| GrantState::at(known, now).name());
+    let mut add = |record: &LedgerRecord, found: Option<(&Authorisation, &PresentGrant)>| {
+        let (known, present) = found.unzip();
+        let state = present.map_or(GrantState::NotKnown, |present| present.state);
         let terms = known.map(|known| Terms::at(known, now));
 
         let cells = || {
-            let mut cells = vec![record.leaf.to_string(), state.to_owned()];
+            let mut cells = vec![record.leaf.to_string(), state.to_string()];
             if let Some((known, terms)) = known.zip(terms.as_ref()) {
                 cells.extend([known.grantor.clone(), known.grantee.clone(), terms.data_sets.join(" ")]);
                 cells.extend(validity(terms, arguments.output));
@@ -185,7 +195,10 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
             }
             cells
         };
-        let json = || anyhow::Ok(ListedJson { record: view::json(record)?, state, terms: terms.as_ref() });
+        let json = || {
+            let present = present.map_or(StateJson::Withheld { state }, StateJson::Known);
+            anyhow::Ok(ListedJson { record: view::json(record)?, present, terms: terms.as_ref() })
+        };
         list.push((), cells, json)
     };
 
@@ -200,11 +213,14 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
             ..GrantFilter::default()
         };
 
-        sharing.each_grant(filter, |grant| add(&grant.dossier.first, Some(&grant.authorisation))).await?;
+        let add = |grant: &Grant, present: &PresentGrant| {
+            add(&grant.dossier.first, Some((&grant.authorisation, present)))
+        };
+        sharing.each_present_grant(filter, add).await?;
         sharing.caveat().map_or(Ok(()), console::note)?;
     } else {
         let limit = arguments.limit.unwrap_or(usize::MAX);
-        each_grant(&stale::ledger(client, Proof::List), from, limit, add).await?;
+        each_grant(stale::ledger(client, Proof::List), from, limit, now, add).await?;
     }
 
     list.print_unmarked(COLUMNS)?;
@@ -232,7 +248,7 @@ async fn review(
 
     let ledger = stale::reported(client, arguments.unproven);
     let source = Reading::open(connection, ledger, &arguments.store, Need::Recent).await?;
-    let review = source.review(options).await?.with_counters(ledger).await?;
+    let review = source.review(options).await?.checked(ledger, arguments.at).await?;
     source.finish_with(&review.basis)?;
 
     if arguments.output == RowsFormat::Json {

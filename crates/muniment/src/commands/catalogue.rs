@@ -83,7 +83,7 @@ async fn list(client: &Client, arguments: ListArguments) -> anyhow::Result<Exit>
         vec![
             entry.current.data_set.clone(),
             sharing.label(&entry.current.provider),
-            entry.state().to_owned(),
+            entry.state().name().to_owned(),
             words::share_class(entry.current.share_class()).to_owned(),
             entry.current.title.clone(),
         ]
@@ -113,7 +113,7 @@ async fn show(client: &Client, arguments: ShowArguments) -> anyhow::Result<Exit>
     let history = sharing.entry_history(&entry).await?;
 
     let secrecy = if entry.is_confidential() { ", confidential" } else { "" };
-    let mut lines = vec![("state", format!("{}{secrecy}", entry.state()))];
+    let mut lines = vec![("state", format!("{}{secrecy}", entry.state().name()))];
     lines.extend(words::stated(words::entry(&sharing, &entry.current)));
     lines.extend(words::history(&sharing, &history));
 
@@ -134,7 +134,7 @@ struct EntryJson {
 fn to_json(entry: &Entry) -> anyhow::Result<EntryJson> {
     Ok(EntryJson {
         leaf: entry.dossier.first.leaf.0,
-        state: entry.state(),
+        state: entry.state().name(),
         confidential: entry.is_confidential(),
         entry: proto_json::to_json("muniment.v1.CataloguePublished", &entry.current)?,
         history: None,

@@ -1,26 +1,49 @@
-//! `muniment waiting`: the replies that a bureau owes, and the changes to its grants.
+//! `muniment waiting`: the replies that a bureau owes, and the news about its grants.
+
+mod row;
+
+use std::collections::BTreeSet;
 
 use anyhow::bail;
 use chrono::Local;
-use clap::{Args, value_parser};
+use clap::{ArgGroup, Args, value_parser};
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
+use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console};
+use muniment_reader::grant::Risk;
 use muniment_sharing::calendar::YearBasis;
-use muniment_sharing::waiting::{Agenda, Deadlines, GrantChange, Task, TaskKind, Urgency};
+use muniment_sharing::waiting::{
+    Agenda, Deadlines, GrantAtRisk, GrantChange, ReplySelection, Task, TaskState, Urgency,
+};
 use muniment_sharing::{Shares, Sharing};
-use serde::Serialize;
 
+use self::row::{Layout, Row};
 use super::long_list::LongList;
-use super::sharing::{open, print_list, words};
-use super::zone;
-use crate::cli::RowsFormat;
+use super::sharing::{open, print_list};
+use super::store::{Reading, StoreArguments};
+use super::{stale, zone};
+use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
-
-const COLUMNS: &[&str] = &["due", "state", "kind", "number", "from", "what", "next"];
+use crate::time_input::{first_time, last_time};
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("supervised").args(["bureau", "all"])))]
 pub(crate) struct WaitingArguments {
+    /// List this bureau's owed and late replies instead, including those to cases.
+    #[arg(long, value_name = "BUREAU")]
+    bureau: Option<String>,
+    /// The same for all bureaus.
+    #[arg(long)]
+    all: bool,
+    /// List the late replies from this time on. Default: those of 31 days.
+    #[arg(long, value_name = "TIME", value_parser = first_time, requires = "supervised")]
+    since: Option<UnixMillis>,
+    /// Give the states as they were at this time. A day or a month means its start.
+    #[arg(long, value_name = "TIME", value_parser = last_time, requires = "supervised")]
+    until: Option<UnixMillis>,
+    #[command(flatten)]
+    store: StoreArguments,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = RowsFormat::Table)]
     output: RowsFormat,
@@ -52,152 +75,96 @@ impl From<DeadlineArguments> for Deadlines {
     }
 }
 
-#[derive(Serialize)]
-struct Row {
-    kind: &'static str,
-    leaf: u64,
-    state: &'static str,
-    from: String,
-    accepted_at_ms: u64,
-    due_day: Option<String>,
-    /// Only for a time that a recall states.
-    due_ms: Option<u64>,
-    wanted_by_ms: Option<u64>,
-    calendars: Vec<YearBasis>,
-    action: Option<&'static str>,
-    effective_ms: Option<u64>,
-    what: String,
-    next: String,
-}
-
-impl Row {
-    fn of_task(task: Task, now: UnixMillis) -> Self {
-        let leaf = task.leaf.0;
-        let next = match task.kind {
-            TaskKind::Application => format!("muniment application show {leaf}, then approve or refuse"),
-            TaskKind::Objection => format!("muniment objection answer {leaf} --outcome OUTCOME --text TEXT"),
-            TaskKind::Recall => format!("muniment recall confirm {leaf} --evidence FILE"),
-        };
-
-        let wanted_by_ms = task.wanted_by.map(|time| time.0);
-        let wish = wanted_by_ms.map(|ms| format!(" (wanted by {})", words::end(ms))).unwrap_or_default();
-
-        Self {
-            kind: task.kind.name(),
-            leaf,
-            state: task.state(now),
-            from: task.from,
-            accepted_at_ms: task.accepted_at.0,
-            due_day: task.due.as_ref().map(|due| due.day.to_string()),
-            due_ms: task.due.as_ref().and_then(|due| due.time).map(|time| time.0),
-            wanted_by_ms,
-            calendars: task.due.map(|due| due.calendars).unwrap_or_default(),
-            action: None,
-            effective_ms: None,
-            what: task.what + &wish,
-            next,
-        }
-    }
-
-    fn of_change(change: &GrantChange, now: UnixMillis) -> Self {
-        let GrantChange { grant, data_sets, event } = change;
-        let effective_ms = change.effective_at().0;
-
-        Self {
-            kind: "grant",
-            leaf: grant.0,
-            state: if change.is_scheduled(now) { "scheduled" } else { "recent" },
-            from: event.by.clone(),
-            accepted_at_ms: event.accepted_at_ms,
-            due_day: None,
-            due_ms: None,
-            wanted_by_ms: None,
-            calendars: Vec::new(),
-            action: Some(event.action),
-            effective_ms: Some(effective_ms),
-            what: format!("{}: {} {}", data_sets.join(", "), event.action, words::start(effective_ms)),
-            next: format!("muniment authorisation show {grant}"),
-        }
-    }
-
-    fn cells(&self, with_calendars: bool) -> Vec<String> {
-        let mut cells = vec![
-            self.due_ms.map(words::end).or_else(|| self.due_day.clone()).unwrap_or_default(),
-            self.state.to_owned(),
-            self.kind.to_owned(),
-            self.leaf.to_string(),
-            self.from.clone(),
-            self.what.clone(),
-            self.next.clone(),
-        ];
-
-        if with_calendars {
-            cells.push(Vec::from_iter(self.calendars.iter().map(ToString::to_string)).join("; "));
-        }
-        cells
-    }
-}
-
-/// The replies come before the changes to grants.
+/// The replies come first, and the changes to grants last.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Position {
     Task(Urgency),
+    Risk(Risk),
     Change(UnixMillis),
 }
 
-struct Rows {
-    format: RowsFormat,
-    now: UnixMillis,
+struct Rows<'a> {
+    sharing: &'a Sharing<'a>,
+    layout: Layout,
     list: LongList<Position>,
     /// Only a table is shortened.
     shares: Shares,
 }
 
-impl Rows {
+impl Rows<'_> {
     fn add(&mut self, position: Position, bureau: BureauNumber, row: &Row) -> muniment_sharing::Result<()> {
-        let kind = row.action.unwrap_or(row.kind);
-        if self.format == RowsFormat::Table && !self.shares.admit(bureau, kind, row.what.len()) {
+        if self.layout.format == RowsFormat::Table && !self.shares.admit(bureau, row.sort(), row.what.len()) {
             return Ok(());
         }
 
-        let cells = || row.cells(self.format == RowsFormat::Csv);
-        self.list.push(position, cells, || Ok(row))
+        self.list.push(position, || row.cells(self.layout), || Ok(row))
     }
 }
 
-impl Agenda for Rows {
-    fn add_task(&mut self, task: Task) -> muniment_sharing::Result<()> {
-        self.add(Position::Task(task.urgency()), task.bureau, &Row::of_task(task, self.now))
+impl Agenda for Rows<'_> {
+    fn add_task(&mut self, task: Task, state: TaskState) -> muniment_sharing::Result<()> {
+        self.add(Position::Task(task.urgency()), task.bureau, &Row::of_task(self.sharing, task, state))
     }
 
     fn add_change(&mut self, change: GrantChange) -> muniment_sharing::Result<()> {
-        let row = Row::of_change(&change, self.now);
+        let row = Row::of_change(&change, self.sharing.now);
         self.add(Position::Change(change.effective_at()), change.event.bureau, &row)
+    }
+
+    fn add_risk(&mut self, at_risk: GrantAtRisk<'_>) -> muniment_sharing::Result<()> {
+        let grantor = at_risk.grant.dossier.first.stub.submitter;
+        self.add(Position::Risk(at_risk.risk), grantor, &Row::of_risk(self.sharing, at_risk))
     }
 }
 
-pub(crate) async fn run(client: &Client, arguments: WaitingArguments) -> anyhow::Result<Exit> {
-    let sharing = open_in_known_zone(client).await?;
-    let format = arguments.output;
+pub(crate) async fn run(
+    connection: &Connection,
+    client: &Client,
+    arguments: WaitingArguments,
+) -> anyhow::Result<Exit> {
+    let sharing = &open_in_known_zone(client).await?;
+    let layout =
+        Layout { format: arguments.output, is_supervised: arguments.all || arguments.bureau.is_some() };
 
     let shares = Shares::new(client.bureau());
-    let mut rows = Rows { format, now: sharing.now, list: LongList::new(format), shares };
-    let calendars = Box::pin(sharing.waiting(arguments.deadlines.into(), &mut rows)).await?;
-
-    // A saved sheet lacks the notes below.
-    let is_csv = format == RowsFormat::Csv;
-    let columns = Vec::from_iter(COLUMNS.iter().copied().chain(is_csv.then_some("calendars")));
-    print_list(&sharing, &columns, &rows.list)?;
+    let mut rows = Rows { sharing, layout, list: LongList::new(layout.format), shares };
+    let calendars = if layout.is_supervised {
+        Box::pin(supervise(connection, &arguments, &mut rows)).await?
+    } else {
+        Box::pin(sharing.waiting(arguments.deadlines.into(), &mut rows)).await?
+    };
+    print_list(sharing, &layout.columns(), &rows.list)?;
 
     for (bureau, kind, count) in rows.shares.left_out() {
         let from = sharing.bureaus.name(bureau);
         console::note(format_args!("NOT SHOWN: {count} more from {from} ({kind}). To list all, add -o csv"))?;
+    }
+    if layout.is_supervised {
+        console::note("only what your bureau may read. Auditors and supervisors read all")?;
     }
     for basis in calendars {
         console::note(format_args!("working days in {basis}"))?;
     }
     console::note(format_args!("days end at midnight, UTC{}", Local::now().offset()))?;
     Ok(Exit::Ok)
+}
+
+/// Lists the owed and the late replies of one bureau, or of all.
+async fn supervise(
+    connection: &Connection,
+    arguments: &WaitingArguments,
+    rows: &mut Rows<'_>,
+) -> anyhow::Result<BTreeSet<YearBasis>> {
+    let sharing = rows.sharing;
+    let bureau = arguments.bureau.as_deref().map(|name| sharing.find_bureau(name)).transpose()?;
+    let selection = ReplySelection::of_period(bureau, arguments.since, arguments.until, sharing.now);
+
+    let ledger = stale::reported(sharing.client, stale::is_allowed());
+    let source = Reading::open(connection, ledger, &arguments.store, Need::Current).await?;
+    let cases = source.case_tasks().await?;
+    source.finish();
+
+    Ok(sharing.replies(selection, arguments.deadlines.into(), cases, rows).await?)
 }
 
 pub(super) async fn open_in_known_zone(client: &Client) -> anyhow::Result<Sharing<'_>> {

@@ -3,6 +3,7 @@
 mod county;
 mod floods;
 mod person;
+mod present_grants;
 mod server;
 mod sharing;
 mod store;
@@ -24,7 +25,7 @@ use crate::ledger::{json, munimentd, now_ms};
 use crate::samples::{self, DATA_SET, with};
 
 const MANUAL: &str = include_str!("../../../../docs/operate/console.md");
-const READS: [&str; 26] = [
+const READS: [&str; 27] = [
     "context",
     "members",
     "is-old",
@@ -44,6 +45,7 @@ const READS: [&str; 26] = [
     "applications",
     "grants",
     "waiting",
+    "replies",
     "GetBureau",
     "GetCheckpoint",
     "GetMembers",

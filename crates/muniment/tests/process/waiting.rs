@@ -6,6 +6,8 @@ use std::net::TcpStream;
 use std::process::{Command, Stdio};
 
 use chrono::{DateTime, Datelike as _, Days, NaiveDate, Weekday};
+use muniment_core::follow_up::{CaseGround, FindingType};
+use muniment_core::{BureauNumber, UnixMillis};
 use serde_json::{Value, json};
 
 use crate::bureaus::{Bureaus, FOUNDERS, block, wait_until};
@@ -378,6 +380,99 @@ fn the_holder_and_its_watcher_learn_of_changes_to_a_grant() {
 
     let page = watched(ledger, "Asia/Shangai");
     assert!(page.ends_with("waiting_last_success_timestamp_seconds{concerns=\"bozhou\"} 0\n"), "{page}");
+}
+
+#[test]
+fn the_holder_and_its_watcher_learn_what_else_makes_a_grant_unusable() {
+    let ledger = &Ledger::start();
+    let risks = || {
+        let rows = result(ledger, "bozhou", "waiting");
+        let at_risk = rows.as_array().unwrap().iter().filter(|row| row["state"] == "at risk");
+        at_risk.map(|row| row["risk"].clone()).collect::<Value>()
+    };
+    let read = |exchange: &str, rows: u64| {
+        write(
+            ledger,
+            "bozhou",
+            &format!("access record --data-set roads --exchange {exchange} --rows {rows}"),
+        );
+    };
+
+    write(ledger, "hefei", "catalogue publish roads --title Roads");
+    write(ledger, "hefei", "authorisation grant --to bozhou --data-set roads");
+    read("before", 700);
+
+    let warnings = |line: &str| result(ledger, "hefei", line)["warnings"].to_string();
+    assert!(warnings("authorisation amend --to bozhou --quota 20").contains("counting restarts"));
+    assert!(!warnings("authorisation amend --to bozhou --quota 10").contains("counting restarts"));
+
+    for (exchange, rows, expected) in
+        [("a", 7, json!([])), ("b", 1, json!(["quota_low"])), ("c", 2, json!(["quota_spent"]))]
+    {
+        read(exchange, rows);
+        assert_eq!(risks(), expected);
+    }
+
+    let soon = DateTime::from_timestamp_millis(now_ms().cast_signed()).unwrap().date_naive() + Days::new(20);
+    write(ledger, "hefei", &format!("authorisation amend --to bozhou --quota 100 --until {soon}"));
+    write(ledger, "hefei", "catalogue withdraw roads");
+    assert_eq!(risks(), json!(["not_shared", "ending"]));
+
+    let table = run(ledger, "bozhou", "waiting").expect_code(0).stdout;
+    assert!(table.contains(&format!("dataset:roads: it lasts only until {soon}")), "{table}");
+    let page = watched(ledger, "CST-8");
+    assert!(page.contains("grants_at_risk{concerns=\"bozhou\",risk=\"not_shared\"} 1\n"), "{page}");
+
+    write(ledger, "hefei", "authorisation revoke --to bozhou");
+    assert_eq!(risks(), json!([]));
+}
+
+#[test]
+fn a_supervisor_sees_what_other_bureaus_owe_and_what_they_answered_late() {
+    let ledger = &Ledger::start();
+    let wuhu = json!({"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_SUPERVISOR"]});
+    for context in ["hefei-admin", "bozhou-admin"] {
+        ledger.submit(context, &fact("bureau_updated", wuhu.clone()));
+    }
+
+    write(ledger, "hefei", "catalogue publish roads --title Roads");
+    write(ledger, "bozhou", "application submit --data-set roads --purpose prompt");
+    let grant = write(ledger, "hefei", "application approve --applicant bozhou");
+    write(ledger, "bozhou", "application submit --data-set roads --purpose care");
+    write(ledger, "bozhou", "objection raise --data-set roads --ground Gaps");
+    write(ledger, "hefei", "recall issue --to bozhou --due 2099-06-30 --reason Ended");
+
+    let [_, answered, closed] = ["a", "b", "c"].map(|text| {
+        let ground = CaseGround {
+            bureau: BureauNumber(2),
+            kind: FindingType::OutsideGrant,
+            answer_by: UnixMillis(now_ms() - 1_000),
+            text: text.to_owned(),
+        };
+        let opened = json!({"leaves": [grant], "ground": ground.to_string()});
+        ledger.submit("wuhu", &fact("case_opened", opened))["leaf"].clone()
+    });
+    let before_replies = muniment_io::utc(UnixMillis(now_ms() + 1));
+    result(ledger, "bozhou", &format!("finding deny {answered} --text No"));
+    result(ledger, "wuhu", &format!("case close {closed} --outcome dismissed --text Dropped"));
+
+    let listed = |options: &str| {
+        let rows = result(ledger, "wuhu", &format!("waiting {options}"));
+        let words =
+            |row: &Value| ["owed_by", "kind", "state"].map(|key| row[key].as_str().unwrap()).join(" ");
+        Vec::from_iter(rows.as_array().unwrap().iter().map(words))
+    };
+    let cases = ["bozhou case overdue", "bozhou case answered late", "bozhou case never answered"];
+    let of_hefei = ["hefei application open", "hefei objection open"];
+
+    assert_eq!(listed("--all"), [&cases[..], &of_hefei, &["bozhou recall open"]].concat());
+    assert_eq!(listed("--bureau hefei"), of_hefei);
+    assert_eq!(listed("--bureau bozhou --since 2099-01"), ["bozhou case overdue", "bozhou recall open"]);
+    assert_eq!(listed(&format!("--bureau bozhou --until {before_replies}"))[..3], ["bozhou case overdue"; 3]);
+    assert!(listed("").is_empty());
+
+    let sheet = run(ledger, "wuhu", "waiting --all -o csv").expect_code(0).stdout;
+    assert!(sheet.contains("owed_by,ended,due,state,") && sheet.contains(",answered late,case,"), "{sheet}");
 }
 
 /// The metrics of Bozhou's watcher, once it has read the findings.

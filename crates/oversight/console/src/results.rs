@@ -247,7 +247,7 @@ pub(crate) async fn review(State(api): Shared, body: Bytes) -> Result<Response, 
     };
 
     let source = api.for_reading(request.unproven).await?;
-    respond(&source.review(options).await?.with_counters(ledger).await?)
+    respond(&source.review(options).await?.checked(ledger, request.at_ms.map(UnixMillis)).await?)
 }
 
 pub(crate) fn question(base64: &str) -> Result<Question, UsageError> {

@@ -2,8 +2,8 @@
 
 mod json;
 mod rows;
+mod waiting;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::Router;
@@ -13,22 +13,21 @@ use axum::routing::post;
 use bytes::Bytes;
 use muniment_client::LicenceStatus;
 use muniment_core::identifier::Identifier;
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_core::{BureauNumber, LeafIndex};
+use muniment_reader::grant::PresentGrant;
+use muniment_sharing::Sharing;
 use muniment_sharing::application::{Application, ApplicationFilter};
-use muniment_sharing::calendar::YearBasis;
 use muniment_sharing::catalogue::Search;
 use muniment_sharing::grant::{Grant, GrantFilter};
 use muniment_sharing::licence::Number;
-use muniment_sharing::waiting::{Agenda, GrantChange, Task, Urgency};
-use muniment_sharing::{Event, Sharing};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 pub(crate) use self::json::last_leaf;
-use self::json::{
-    ApplicationJson, DutyJson, EntryJson, EventJson, GrantChangeJson, GrantJson, LicenceTermJson,
-};
+use self::json::{ApplicationJson, EntryJson, EventJson, GrantJson, LicenceTermJson};
 use self::rows::Rows;
+#[cfg(test)]
+pub(crate) use self::waiting::Waiting;
 use crate::api::{Api, Shared, respond, respond_sorted};
 use crate::failure::{Code, Failure, invalid};
 
@@ -43,7 +42,8 @@ pub(crate) fn routes() -> Router<Arc<Api>> {
         .route("/api/data-set", post(data_set))
         .route("/api/applications", post(applications))
         .route("/api/grants", post(grants))
-        .route("/api/waiting", post(waiting))
+        .route("/api/waiting", post(waiting::waiting))
+        .route("/api/replies", post(waiting::replies))
         .route("/api/licence", post(licence))
 }
 
@@ -178,12 +178,9 @@ pub(crate) struct Grants {
     incomplete: bool,
     #[cfg_attr(test, ts(as = "Vec<GrantJson<'static>>"))]
     grants: Vec<Box<RawValue>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[cfg_attr(test, ts(optional))]
-    unshared: Option<Vec<String>>,
 }
 
-/// For one grant, it also names the data sets that are no longer shared.
+/// A grant that is asked for by its number has its rows used, even without a quota.
 async fn grants(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let filter = GrantFilter {
@@ -195,59 +192,16 @@ async fn grants(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     };
 
     let mut rows = Rows::new(&sharing);
-    let mut only = None;
-    let add = |grant: Grant| {
-        rows.push((), grant.dossier.first.stub.submitter, "grant", &GrantJson::of(&grant))?;
-        only = request.leaf.map(|_| grant);
-        Ok(())
+    let mut add = |grant: &Grant, present: &PresentGrant| {
+        rows.push((), grant.dossier.first.stub.submitter, "grant", &GrantJson::of(grant, present))
     };
-    Box::pin(sharing.each_grant::<Failure>(filter, add)).await?;
 
-    let unshared = match &only {
-        Some(grant) => Some(sharing.unshared_data_sets(grant).await?),
-        None => None,
-    };
-    respond(&Grants { incomplete: rows.is_incomplete(&sharing), grants: rows.sorted(), unshared })
-}
-
-struct AgendaRows {
-    now: UnixMillis,
-    tasks: Rows<Urgency>,
-    changes: Rows<UnixMillis>,
-}
-
-impl Agenda for AgendaRows {
-    fn add_task(&mut self, task: Task) -> muniment_sharing::Result<()> {
-        self.tasks.push(task.urgency(), task.bureau, task.kind.name(), &DutyJson::of(&task, self.now))
+    if filter.leaf.is_none() {
+        Box::pin(sharing.each_present_grant(filter, add)).await?;
+    } else if let Some(grant) = sharing.grants(filter).await?.pop() {
+        add(&grant, &sharing.present(&grant).await?)?;
     }
-
-    fn add_change(&mut self, change: GrantChange) -> muniment_sharing::Result<()> {
-        let Event { bureau, action, .. } = change.event;
-        self.changes.push(change.effective_at(), bureau, action, &GrantChangeJson::of(&change))
-    }
-}
-
-#[derive(Serialize)]
-#[cfg_attr(test, derive(ts_rs::TS), ts(rename = "Agenda"))]
-pub(crate) struct Waiting {
-    incomplete: bool,
-    /// The earliest due first.
-    #[cfg_attr(test, ts(as = "Vec<DutyJson<'static>>"))]
-    tasks: Vec<Box<RawValue>>,
-    #[cfg_attr(test, ts(as = "Vec<GrantChangeJson<'static>>"))]
-    changes: Vec<Box<RawValue>>,
-    calendars: BTreeSet<YearBasis>,
-}
-
-/// What `muniment waiting` lists.
-async fn waiting(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
-    let (_, sharing) = open(&api, &body).await?;
-
-    let mut rows = AgendaRows { now: sharing.now, tasks: Rows::new(&sharing), changes: Rows::new(&sharing) };
-    let calendars = Box::pin(sharing.waiting(api.deadlines, &mut rows)).await?;
-
-    let incomplete = rows.tasks.is_incomplete(&sharing) || rows.changes.is_incomplete(&sharing);
-    respond(&Waiting { incomplete, tasks: rows.tasks.sorted(), changes: rows.changes.sorted(), calendars })
+    respond(&Grants { incomplete: rows.is_incomplete(&sharing), grants: rows.sorted() })
 }
 
 #[derive(Serialize)]

@@ -7,7 +7,7 @@ use muniment_client::LicenceStatus;
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_findings::json::{EffectivenessJson, FindingsReportJson, InboxJson};
 use muniment_findings::reports::Review;
-use muniment_reader::GrantState;
+use muniment_reader::grant::GrantState;
 use muniment_reader::search::BureauNames;
 use ts_rs::{Config, TS, TypeVisitor};
 
@@ -91,13 +91,6 @@ fn typescript() -> String {
     all.visit::<person::UsageJson<'_>>();
     all.visit::<prepare::PreparedJson>();
 
-    let grant_states = [
-        GrantState::NotYet,
-        GrantState::InForce,
-        GrantState::Suspended,
-        GrantState::Expired,
-        GrantState::Revoked,
-    ];
     let licence_statuses = [
         LicenceStatus::Valid,
         LicenceStatus::Unknown,
@@ -109,7 +102,7 @@ fn typescript() -> String {
     ];
     all.declare_names("Answer", &Answer::ALL.map(Answer::name));
     all.declare_names("FindingType", &FindingType::ALL.map(FindingType::name));
-    all.declare_names("GrantState", &grant_states.map(GrantState::name));
+    all.declare_names("GrantState", &GrantState::ALL.map(GrantState::name));
     all.declare_names("LicenceStatus", &licence_statuses.map(LicenceStatus::name));
 
     let parts: Vec<String> = std::iter::once(HEAD.to_owned()).chain(all.by_name.into_values()).collect();

@@ -15,6 +15,7 @@ use muniment_findings::reports::{
 };
 use muniment_findings::{Evaluator, Known, Waiting};
 use muniment_reader::{Bureaus, Result, Source};
+use muniment_sharing::waiting::Task;
 
 use crate::store::{Followed, Need, Notify, Store, StoreDir, direct_notice};
 
@@ -145,6 +146,15 @@ impl<L: Source> WithStore<L> {
         match self.stored(|store| reports::cases(store, self.ledger.now())) {
             Some(stored) => Ok(stored),
             None => Box::pin(Cases::read(&self.ledger)).await,
+        }
+    }
+
+    /// The replies that are owed to cases, or were. An empty ledger has none.
+    pub async fn case_tasks(&self) -> Result<Vec<Task>> {
+        match self.cases().await {
+            Ok(cases) => Ok(cases.list.iter().filter_map(|case| case.task(&cases.bureaus)).collect()),
+            Err(error) if error.is_not_found() => Ok(Vec::new()),
+            Err(error) => Err(error),
         }
     }
 

@@ -7,12 +7,13 @@ use muniment_core::follow_up::FindingType;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_reader::statement::Statement;
 use muniment_reader::{Bureaus, DAY_MS, RECENT_DAYS, Result, Source};
+use muniment_sharing::waiting::{Due, End, Task, TaskKind, Topic};
 
 use crate::cases::AwaitingCase;
 use crate::exchanges::{Exchange, Status, is_due};
 use crate::figures::{Audience, Subject, Whose, is_counted};
 use crate::finding::{Finding, State};
-use crate::follow_up::CaseState;
+use crate::follow_up::{Case, CaseState};
 use crate::read::{Evaluator, Sink};
 use crate::reports::earliest_claimed;
 
@@ -69,6 +70,38 @@ impl Waiting {
         Box::pin(evaluator.period(&claimed, &[], &mut counter)).await?;
 
         Ok(counter.finish(&evaluator.awaiting_cases()))
+    }
+}
+
+impl Case {
+    /// The reply that the accused owes or owed, as `muniment waiting` lists it. It owes none to a case that it cannot
+    /// read.
+    #[must_use]
+    pub fn task(&self, bureaus: &Bureaus) -> Option<Task> {
+        let ground = self.ground.as_ref().filter(|_| !self.is_confidential)?;
+        let supervisor = BureauNumber(self.supervisor);
+
+        let replied = self.replies.first().map(|reply| End { at: reply.accepted_at, is_reply: true });
+        let closed = self.closing.as_ref().map(|closing| End { at: closing.accepted_at, is_reply: false });
+
+        Some(Task {
+            kind: TaskKind::Case,
+            leaf: self.leaf,
+            from: bureaus.name(supervisor),
+            bureau: supervisor,
+            owed_by: Some(ground.bureau),
+            accepted_at: self.opened_at,
+            what: format!("{}: {}", ground.kind.label(), ground.text),
+            topic: Topic { text: ground.text.clone(), ..Topic::default() },
+            due: Some(Due::at(ground.answer_by)),
+            wanted_by: None,
+            end: replied.into_iter().chain(closed).min_by_key(|end| end.at),
+        })
+    }
+
+    pub(crate) fn is_answered_late(&self) -> bool {
+        let first = self.ground.as_ref().zip(self.replies.first());
+        first.is_some_and(|(ground, reply)| Due::at(ground.answer_by).has_passed(reply.accepted_at))
     }
 }
 

@@ -13,7 +13,7 @@ use muniment_proto::v1::ListDossiersRequest;
 
 pub use self::drafts::Request;
 use crate::RefusalKind::{Invalid, Unknown};
-use crate::catalogue::Entry;
+use crate::catalogue::{Entry, EntryState};
 use crate::choices::Choices;
 use crate::history::{body, misfiled};
 use crate::pages::Pages;
@@ -106,7 +106,7 @@ impl Sharing<'_> {
         Ok(())
     }
 
-    pub(crate) fn application_pages(&self, filter: &ApplicationFilter) -> Pages<'_> {
+    fn application_pages(&self, filter: &ApplicationFilter) -> Pages<'_> {
         let request = ListDossiersRequest {
             leaf_index: filter.leaf.map(|leaf| leaf.0),
             provider_bureau: filter.provider_bureau.map_or(0, |bureau| bureau.0),
@@ -120,14 +120,15 @@ impl Sharing<'_> {
     }
 
     /// The matches in one of [`Self::application_pages`].
-    pub(crate) async fn applications_in(
+    async fn applications_in(
         &self,
         dossiers: Vec<Dossier>,
         filter: &ApplicationFilter,
     ) -> Result<Vec<Application>> {
         let applications = dossiers.into_iter().map(|dossier| self.application_of(dossier));
         let mut applications = applications.collect::<Result<Vec<_>>>()?;
-        self.add_entries(&mut applications).await?;
+        let undecided = applications.iter_mut().filter(|found| found.state == State::Waiting);
+        self.add_entries(undecided.collect()).await?;
 
         // A member must not be able to choose whose application gets approved.
         applications.retain(|Application { terms, state, .. }| {
@@ -178,7 +179,7 @@ impl Sharing<'_> {
         waiting.or(ended).ok_or_else(unknown)
     }
 
-    fn application_of(&self, dossier: Dossier) -> Result<Application> {
+    pub(crate) fn application_of(&self, dossier: Dossier) -> Result<Application> {
         let Some(Body::SharingApplied(terms)) = body(&dossier.first) else { return Err(misfiled(&dossier)) };
         let cited = Some(Leaf { index: dossier.first.leaf.0 });
 
@@ -207,21 +208,21 @@ impl Sharing<'_> {
         })
     }
 
-    async fn add_entries(&self, applications: &mut [Application]) -> Result<()> {
-        let undecided: Vec<&mut Application> =
-            applications.iter_mut().filter(|found| found.state == State::Waiting).collect();
+    /// Reads the entries of their data sets, which also show whether they have lapsed.
+    pub(crate) async fn add_entries(&self, applications: Vec<&mut Application>) -> Result<()> {
         let codes: BTreeSet<String> =
-            undecided.iter().flat_map(|found| found.terms.data_sets.clone()).collect();
+            applications.iter().flat_map(|found| found.terms.data_sets.clone()).collect();
 
         let entries = self.entries_of(&Vec::from_iter(codes)).await?;
         let by_code: BTreeMap<String, Arc<Entry>> =
             entries.into_iter().map(|entry| (entry.current.data_set.clone(), Arc::new(entry))).collect();
 
-        for application in undecided {
+        for application in applications {
             let codes = application.terms.data_sets.iter();
             application.entries = codes.filter_map(|code| by_code.get(code)).cloned().collect();
 
-            if application.entries.iter().any(|entry| entry.dossier.is_closed) {
+            let is_withdrawn = application.entries.iter().any(|entry| entry.state() == EntryState::Withdrawn);
+            if is_withdrawn && application.state == State::Waiting {
                 application.state = State::Lapsed;
             }
         }

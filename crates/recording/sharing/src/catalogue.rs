@@ -5,7 +5,7 @@ mod lookup;
 
 use muniment_client::Dossier;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{CataloguePublished, CatalogueUpdated};
+use muniment_core::v1::{CataloguePublished, CatalogueUpdated, ShareClass};
 use muniment_core::{BureauNumber, Kind, RulesVersion};
 use muniment_proto::v1::ListDossiersRequest;
 use muniment_state_machine::has_common_catalogue;
@@ -24,11 +24,39 @@ pub struct Entry {
     pub dossier: Dossier,
 }
 
-impl Entry {
-    /// `published` or `withdrawn`.
+/// Whether a data set can be applied for, granted and used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EntryState {
+    /// It can.
+    Shared,
+    /// It cannot, until its provider updates the entry.
+    NotShared,
+    /// It never can again.
+    Withdrawn,
+}
+
+impl EntryState {
+    /// Its name in tables and JSON, which have the class of sharing beside it.
     #[must_use]
-    pub const fn state(&self) -> &'static str {
-        if self.dossier.is_closed { "withdrawn" } else { "published" }
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Shared | Self::NotShared => "published",
+            Self::Withdrawn => "withdrawn",
+        }
+    }
+}
+
+impl Entry {
+    /// Its present state, by the newest version that the caller may read.
+    #[must_use]
+    pub fn state(&self) -> EntryState {
+        if self.dossier.is_closed {
+            EntryState::Withdrawn
+        } else if self.current.share_class() == ShareClass::NotShared {
+            EntryState::NotShared
+        } else {
+            EntryState::Shared
+        }
     }
 
     /// Whether this version is withheld from other bureaus.

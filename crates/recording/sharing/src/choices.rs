@@ -22,6 +22,11 @@ impl<T> Choices<T> {
         }
     }
 
+    /// The matches that a refusal would name.
+    pub(crate) fn named(&self) -> &[T] {
+        if self.first.len() > 1 { &self.first } else { &[] }
+    }
+
     /// The only match, if there is any. The error has a line for each of several.
     pub(crate) fn only(mut self, describe: impl Fn(&T) -> String) -> Result<Option<T>, String> {
         if self.first.len() <= 1 {

@@ -9,19 +9,19 @@ use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_proto::v1::ListDossiersRequest;
-use muniment_reader::GrantState;
+use muniment_reader::grant::{GrantFacts, PresentGrant, has_ended};
 use muniment_state_machine::rules;
 use muniment_state_machine::state::entities::Authorisation;
 
 pub use self::drafts::Step;
 pub use self::terms::Changes;
 use crate::RefusalKind::{Invalid, Unknown};
-use crate::catalogue::ensure_shared;
 use crate::choices::Choices;
 use crate::history::{body, misfiled, records};
+use crate::pages::Pages;
 use crate::{Error, Event, RefusalCode, Result, Sharing};
 
-/// A grant as it is now.
+/// A grant's records. Whether it is usable depends on more: see [`Sharing::present`].
 #[derive(Clone, Debug)]
 pub struct Grant {
     /// Its versions, suspensions and revocation, as the rules have them.
@@ -43,12 +43,6 @@ impl Grant {
         self.dossier.first.leaf
     }
 
-    /// `not yet`, `in force`, `suspended`, `expired` or `revoked`.
-    #[must_use]
-    pub fn state(&self) -> GrantState {
-        GrantState::at(&self.authorisation, self.now)
-    }
-
     /// The terms that apply now.
     #[must_use]
     pub fn terms(&self) -> &AuthorisationGranted {
@@ -58,16 +52,24 @@ impl Grant {
     /// Whether it is revoked, or has expired with no extension scheduled.
     #[must_use]
     pub fn has_ended(&self) -> bool {
-        let has_expired = |terms: &AuthorisationGranted| {
-            terms.valid.is_some_and(|valid| (1..=self.now.0).contains(&valid.to_ms))
-        };
-        self.is_revoked() || self.pending_terms().iter().all(has_expired)
+        has_ended(&self.authorisation, self.now)
     }
 
     /// The terms that an amendment starts from. They may be scheduled.
     #[must_use]
     pub fn newest_terms(&self) -> &AuthorisationGranted {
         self.versions.last().unwrap_or(self.terms())
+    }
+
+    /// The last of the scheduled terms that will apply.
+    #[must_use]
+    pub fn scheduled_terms(&self) -> Option<&AuthorisationGranted> {
+        let end = self.authorisation.revoked_from;
+        let will_apply = |from: UnixMillis| self.now < from && end.is_none_or(|end| from < end);
+
+        let position =
+            self.authorisation.versions.iter().rposition(|version| will_apply(version.effective))?;
+        self.versions.get(position).filter(|_| !self.has_ended())
     }
 
     fn is_revoked(&self) -> bool {
@@ -94,8 +96,6 @@ pub struct GrantFilter {
     pub grantee: Option<String>,
     /// The code of a data set in its present or scheduled terms.
     pub data_set: Option<String>,
-    /// The earliest time at which one of its records was accepted or takes effect.
-    pub changed_since: Option<UnixMillis>,
     /// The least number.
     pub from: LeafIndex,
     /// The most grants to ask a member for.
@@ -121,35 +121,61 @@ impl Sharing<'_> {
         filter: GrantFilter,
         mut visit: impl FnMut(Grant) -> Result<(), E>,
     ) -> Result<(), E> {
+        let mut pages = self.grant_pages(&filter);
+
+        while let Some(page) = pages.next().await? {
+            self.grants_in(page, &filter)?.into_iter().try_for_each(&mut visit)?;
+        }
+        Ok(())
+    }
+
+    /// As [`Self::each_grant`], with each one's present state.
+    pub async fn each_present_grant<E: From<Error>>(
+        &self,
+        filter: GrantFilter,
+        mut visit: impl FnMut(&Grant, &PresentGrant) -> Result<(), E>,
+    ) -> Result<(), E> {
+        let mut facts = GrantFacts::default();
+        let mut pages = self.grant_pages(&filter);
+
+        while let Some(page) = pages.next().await? {
+            let grants = self.grants_in(page, &filter)?;
+            self.read_facts(&mut facts, &grants).await?;
+
+            for grant in &grants {
+                visit(grant, &facts.present(&grant.authorisation, grant.now))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn grant_pages(&self, filter: &GrantFilter) -> Pages<'_> {
         let request = ListDossiersRequest {
             leaf_index: filter.leaf.map(|leaf| leaf.0),
             provider_bureau: filter.grantor_bureau.map_or(0, |bureau| bureau.0),
             consumer_bureau: filter.holder_bureau.map_or(0, |bureau| bureau.0),
             consumer: filter.grantee.clone().unwrap_or_default(),
             data_sets: Vec::from_iter(filter.data_set.clone()),
-            changed_from_ms: filter.changed_since.map_or(0, |since| since.0),
             from_leaf: filter.from.0,
             ..ListDossiersRequest::default()
         };
+        self.pages(Kind::AuthorisationGranted, request, filter.limit.unwrap_or(usize::MAX))
+    }
 
-        let mut pages = self.pages(Kind::AuthorisationGranted, request, filter.limit.unwrap_or(usize::MAX));
+    /// The matches in one of [`Self::grant_pages`].
+    fn grants_in(&self, dossiers: Vec<Dossier>, filter: &GrantFilter) -> Result<Vec<Grant>> {
+        let grants = dossiers.into_iter().map(|dossier| self.grant_of(dossier));
+        let mut grants = grants.collect::<Result<Vec<_>>>()?;
 
-        while let Some(page) = pages.next().await? {
-            for dossier in page {
-                let grant = self.grant_of(dossier)?;
+        // A member also matches processors, and data sets that an amendment has removed.
+        grants.retain(|grant| {
+            let is_grantee = |name: &String| self.is_same_party(name, &grant.authorisation.grantee);
+            let is_covered =
+                |code: &String| grant.pending_terms().iter().any(|terms| terms.data_sets.contains(code));
 
-                // A member also matches processors, and data sets that an amendment has removed.
-                let is_grantee = |name: &String| self.is_same_party(name, &grant.authorisation.grantee);
-                let is_covered =
-                    |code: &String| grant.pending_terms().iter().any(|terms| terms.data_sets.contains(code));
-                if filter.grantee.as_ref().is_none_or(is_grantee)
-                    && filter.data_set.as_ref().is_none_or(is_covered)
-                {
-                    visit(grant)?;
-                }
-            }
-        }
-        Ok(())
+            filter.grantee.as_ref().is_none_or(is_grantee) && filter.data_set.as_ref().is_none_or(is_covered)
+        });
+        Ok(grants)
     }
 
     /// The only matching grant that has not ended, or else the newest that matches.
@@ -169,6 +195,9 @@ impl Sharing<'_> {
         };
         Box::pin(self.each_grant::<crate::Error>(filter, sort)).await?;
 
+        let mut facts = GrantFacts::default();
+        self.read_facts(&mut facts, live.named()).await?;
+
         let describe = |grant: &Grant| {
             let AuthorisationGranted { grantee, data_sets, purposes, .. } = grant.terms();
             let purposes = if purposes.is_empty() { "any purpose".to_owned() } else { purposes.join(", ") };
@@ -177,7 +206,7 @@ impl Sharing<'_> {
                 grant.leaf(),
                 data_sets.join(", "),
                 self.label(grantee),
-                grant.state()
+                facts.present(&grant.authorisation, grant.now).state
             )
         };
         let live = live.only(describe).map_err(|choices| {
@@ -193,11 +222,16 @@ impl Sharing<'_> {
         live.or(ended).ok_or_else(unknown)
     }
 
-    /// Those of a grant's data sets that the catalogue now has as withdrawn or not shared.
-    pub async fn unshared_data_sets(&self, grant: &Grant) -> Result<Vec<String>> {
-        let entries = self.entries_of(&grant.terms().data_sets).await?;
-        let unshared = entries.into_iter().filter(|entry| ensure_shared(entry).is_err());
-        Ok(unshared.map(|entry| entry.current.data_set).collect())
+    /// Whether a grant is usable now, with its rows used.
+    pub async fn present(&self, grant: &Grant) -> Result<PresentGrant> {
+        Ok(Box::pin(PresentGrant::read(self.ledger(), &grant.authorisation, grant.now)).await?)
+    }
+
+    async fn read_facts(&self, facts: &mut GrantFacts, grants: &[Grant]) -> Result<()> {
+        for grant in grants {
+            facts.want(&grant.authorisation, grant.now);
+        }
+        Ok(Box::pin(facts.read(self.ledger())).await?)
     }
 
     /// Applies the rules' own code to a grant's records.

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
 use muniment_proto::header::Freshness;
-use muniment_reader::{Bureaus, Parties};
+use muniment_reader::{Bureaus, Ledger, Parties, Proof};
 
 use crate::RefusalKind::{Invalid, NotPermitted};
 use crate::{RefusalCode, Result};
@@ -49,6 +49,12 @@ impl<'a> Sharing<'a> {
     pub fn bureau(&self) -> Result<BureauNumber> {
         let remedy = "the context has no bureau: run `muniment context set NAME --bureau NUMBER`";
         self.client.bureau().ok_or_else(|| Invalid.because(remedy))
+    }
+
+    /// The connection, for the reads of `muniment-reader`.
+    #[must_use]
+    pub const fn ledger(&self) -> Ledger<'a> {
+        Ledger { client: self.client, freshness: self.freshness, proof: Proof::List }
     }
 
     /// What is known to be missing from the results so far.

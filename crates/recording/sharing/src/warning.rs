@@ -23,6 +23,8 @@ pub enum WarningCode {
     Backdated,
     /// The grant's end is in the past.
     Expired,
+    /// The grant gets its first quota, so counting restarts.
+    FirstQuota,
     /// The grantee has another grant for the same data.
     Parallel,
     /// An application for the same data still waits for its answer.

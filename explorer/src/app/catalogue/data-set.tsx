@@ -12,6 +12,7 @@ import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { ApplicationTable } from "../applications/list";
 import { useActingBureau } from "../console/staff";
+import { useDirectory } from "../data/directory";
 import type { Entry } from "../generated/json";
 import { GrantTable } from "../grants/list";
 import { Loaded } from "../loaded";
@@ -25,10 +26,12 @@ import { WriteButton } from "../write/host";
 function Actions({ entry }: { entry: Entry }): JSX.Element {
   const text = useText(ACTION_TEXT);
   const isProvider = useActingBureau("approver") === entry.provider_bureau;
-  const mayApply = useActingBureau("applicant") !== undefined;
+  const applicant = useActingBureau("applicant");
 
-  const { data_set, items } = entry;
-  const isShared = entry.share_class !== "NOT_SHARED";
+  const { data_set, items, is_shared } = entry;
+  const own = useDirectory().bureaus.find(({ bureau }) => bureau === applicant);
+  const mayApply = applicant !== undefined && !own?.ownNames.includes(entry.provider);
+
   const subject = (
     <div class="draft-record">
       <h3>
@@ -42,7 +45,7 @@ function Actions({ entry }: { entry: Entry }): JSX.Element {
 
   return (
     <div class="actions write-actions">
-      {isShared && mayApply && (
+      {is_shared && mayApply && (
         <WriteButton
           label={text.apply}
           target={{ route: "apply", data_set }}
@@ -50,7 +53,7 @@ function Actions({ entry }: { entry: Entry }): JSX.Element {
           subject={subject}
         />
       )}
-      {isShared && isProvider && (
+      {is_shared && isProvider && (
         <WriteButton
           label={text.grant}
           target={{ route: "grant", data_set }}

@@ -12,7 +12,8 @@ import { SIDES } from "../reports/report";
 import { optionalTime, SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
 
-export function useGrantColumns(): SheetColumn<Reviewed>[] {
+/** Last uses were searched for so many `days`. */
+export function useGrantColumns(days: number): SheetColumn<Reviewed>[] {
   const [text, common, csv] = [useText(REVIEW_TEXT), useText(COMMON_TEXT), useText(CSV_TEXT)];
   const [{ field }, { titles }, zone] = [useText(SCHEMA_TEXT), useDirectory(), zoneName()];
   return [
@@ -39,7 +40,7 @@ export function useGrantColumns(): SheetColumn<Reviewed>[] {
     [field("quota_rows"), ({ terms }) => terms.quota_rows || ""],
     ...SIDES.flatMap((side): SheetColumn<Reviewed>[] => [
       [`${field(side)} / ${text.rows} / ${common.unproven}`, (grant) => grant[side].rows],
-      [`${field(side)} / ${text.lastUse}`, (grant) => optionalTime(grant[side].last_use?.at_ms)],
+      [`${field(side)} / ${text.lastUse(days)}`, (grant) => optionalTime(grant[side].last_use?.at_ms)],
       [`${field(side)} / ${common.record}`, (grant) => grant[side].last_use?.leaf],
     ]),
     [csv.zone, () => zone],

@@ -4,7 +4,11 @@ export type Agenda = Readonly<{ incomplete: boolean,
 /**
  * The earliest due first.
  */
-tasks: ReadonlyArray<Duty>, changes: ReadonlyArray<GrantChange>, calendars: ReadonlyArray<YearBasis>, }>;
+tasks: ReadonlyArray<Duty>, changes: ReadonlyArray<GrantChange>,
+/**
+ * The gravest first.
+ */
+risks: ReadonlyArray<GrantAtRisk>, calendars: ReadonlyArray<YearBasis>, }>;
 
 export type Answer = "accepted" | "explained" | "denied";
 
@@ -111,7 +115,11 @@ answer_by_ms: number | null,
 /**
  * The supervisor's own deadline.
  */
-due_ms: number | null, confidential: boolean, state: CaseState, replies: ReadonlyArray<Reply>, closing: Closing | null, }>;
+due_ms: number | null, confidential: boolean, state: CaseState,
+/**
+ * Whether the first reply came after the deadline.
+ */
+answered_late: boolean, replies: ReadonlyArray<Reply>, closing: Closing | null, }>;
 
 export type CaseMark = Readonly<{ leaf: number, only_a_claim: Doubt | null, outcome: CaseOutcome | null, state: CaseState, }>;
 
@@ -178,7 +186,11 @@ was: string, value: string, reason?: string, }>;
 
 export type CorrectedMatches = Readonly<{ corrected_away: ReadonlyArray<number>, leaves: ReadonlyArray<number>, }>;
 
-export type DataSet = Readonly<{ history: ReadonlyArray<Event>, data_set: string, title: string, provider: string, state: 'published' | 'withdrawn', share_class: 'UNCONDITIONAL' | 'CONDITIONAL' | 'NOT_SHARED', condition: string, personal_data: boolean, items: ReadonlyArray<Item>, leaf: number,
+export type DataSet = Readonly<{ history: ReadonlyArray<Event>, data_set: string, title: string, provider: string, state: 'published' | 'withdrawn',
+/**
+ * Whether it can be applied for, granted and used.
+ */
+is_shared: boolean, share_class: 'UNCONDITIONAL' | 'CONDITIONAL' | 'NOT_SHARED', condition: string, personal_data: boolean, items: ReadonlyArray<Item>, leaf: number,
 /**
  * A form sends it back, to say which state its person saw.
  */
@@ -206,28 +218,36 @@ export type Difference = Readonly<{ field: string, provider: string, consumer: s
 export type Doubt = "party" | "lost_role" | "confidential";
 
 /**
- * A reply that the bureau owes.
+ * A reply that a bureau owes, or that was late.
  */
-export type Duty = Readonly<{ kind: 'application' | 'objection' | 'recall', leaf: number, state: 'open' | 'overdue',
+export type Duty = Readonly<{ kind: 'application' | 'objection' | 'recall' | 'case', leaf: number, state: 'open' | 'overdue' | 'answered late' | 'never answered',
 /**
  * The bureau that waits for it.
  */
-bureau: number, data_sets: ReadonlyArray<string>,
+bureau: number, owed_by: number | null, data_sets: ReadonlyArray<string>,
 /**
  * The purposes, the ground or the reason.
  */
 text: string, grant: number | null, due_day: string | null,
 /**
- * The exact time, if a recall states one.
+ * The exact time, if a recall or a case states one.
  */
-due_ms: number | null, wanted_by_ms: number | null, }>;
+due_ms: number | null, wanted_by_ms: number | null,
+/**
+ * When it stopped being owed.
+ */
+ended_at_ms: number | null, }>;
 
 /**
  * The JSON of an [`Effectiveness`].
  */
 export type Effectiveness = Readonly<{ basis: Basis, before: PeriodReport, after: PeriodReport, }>;
 
-export type Entry = Readonly<{ data_set: string, title: string, provider: string, state: 'published' | 'withdrawn', share_class: 'UNCONDITIONAL' | 'CONDITIONAL' | 'NOT_SHARED', condition: string, personal_data: boolean, items: ReadonlyArray<Item>, leaf: number,
+export type Entry = Readonly<{ data_set: string, title: string, provider: string, state: 'published' | 'withdrawn',
+/**
+ * Whether it can be applied for, granted and used.
+ */
+is_shared: boolean, share_class: 'UNCONDITIONAL' | 'CONDITIONAL' | 'NOT_SHARED', condition: string, personal_data: boolean, items: ReadonlyArray<Item>, leaf: number,
 /**
  * A form sends it back, to say which state its person saw.
  */
@@ -270,20 +290,85 @@ findings: ReadonlyArray<ListedFinding>, facts: ReadonlyArray<BureauReporting>, l
  */
 pilot: Pilot, reader: Audience, states: ReadonlyArray<PairStates>, }>;
 
-export type Grant = Readonly<{ state: GrantState, has_ended: boolean, terms: Terms, scheduled_terms: Terms | null, application: number | null, history: ReadonlyArray<Event>, now_ms: number, leaf: number,
+export type Grant = Readonly<{ terms: Terms, scheduled_terms: Terms | null, application: number | null, history: ReadonlyArray<Event>,
+/**
+ * The events of its history that will still take effect.
+ */
+pending: ReadonlyArray<Event>, now_ms: number, leaf: number,
 /**
  * A form sends it back, to say which state its person saw.
  */
-last_leaf: number, provider_bureau: number | null, consumer_bureau: number | null, confidential: boolean, }>;
+last_leaf: number, provider_bureau: number | null, consumer_bureau: number | null, confidential: boolean,
+/**
+ * Whether it is usable, and why not.
+ */
+state: GrantState,
+/**
+ * Whether it is revoked, or has expired with no extension scheduled.
+ */
+has_ended: boolean,
+/**
+ * When it expires or is revoked, with the scheduled changes.
+ */
+ends_at_ms: number | null,
+/**
+ * Those of its data sets that are withdrawn or not shared, unless it has ended.
+ */
+unshared: ReadonlyArray<string>,
+/**
+ * One member's counters. A list has them only for a grant that has a quota, and has not ended.
+ */
+rows_used: RowsUsed | null,
+/**
+ * What will still change, the earliest first.
+ */
+scheduled: ReadonlyArray<ScheduledChange>,
+/**
+ * What its grantee should know in time.
+ */
+risks: ReadonlyArray<Risk>, }>;
+
+/**
+ * A held grant that is unusable or will be soon.
+ */
+export type GrantAtRisk = Readonly<{ risk: Risk, leaf: number, terms: Terms,
+/**
+ * Whether it is usable, and why not.
+ */
+state: GrantState,
+/**
+ * Whether it is revoked, or has expired with no extension scheduled.
+ */
+has_ended: boolean,
+/**
+ * When it expires or is revoked, with the scheduled changes.
+ */
+ends_at_ms: number | null,
+/**
+ * Those of its data sets that are withdrawn or not shared, unless it has ended.
+ */
+unshared: ReadonlyArray<string>,
+/**
+ * One member's counters. A list has them only for a grant that has a quota, and has not ended.
+ */
+rows_used: RowsUsed | null,
+/**
+ * What will still change, the earliest first.
+ */
+scheduled: ReadonlyArray<ScheduledChange>,
+/**
+ * What its grantee should know in time.
+ */
+risks: ReadonlyArray<Risk>, }>;
 
 /**
  * What another bureau has done to a grant that this one holds. It needs no reply.
  */
 export type GrantChange = Readonly<{ grant: number, data_sets: ReadonlyArray<string>, event: Event, }>;
 
-export type GrantState = "not yet" | "in force" | "suspended" | "expired" | "revoked";
+export type GrantState = "in force" | "partly in force" | "not yet" | "suspended" | "expired" | "revoked" | "not shared" | "quota spent" | "not known";
 
-export type Grants = Readonly<{ incomplete: boolean, grants: ReadonlyArray<Grant>, unshared?: ReadonlyArray<string>, }>;
+export type Grants = Readonly<{ incomplete: boolean, grants: ReadonlyArray<Grant>, }>;
 
 /**
  * The JSON of [`Findings::inbox`].
@@ -484,7 +569,7 @@ unused_days: number,
  */
 expiring_days: number, }>;
 
-export type Reviewed = Readonly<{ leaf: number, submitter: number, state: GrantState, grantor: string, grantee: string, terms: ReviewedTerms, ends_at_ms: number | null, provider: SideUse, consumer: SideUse, marks: ReadonlyArray<Mark>, }>;
+export type Reviewed = Readonly<{ leaf: number, submitter: number, state: GrantState, unshared: ReadonlyArray<string>, grantor: string, grantee: string, terms: ReviewedTerms, ends_at_ms: number | null, provider: SideUse, consumer: SideUse, marks: ReadonlyArray<Mark>, }>;
 
 /**
  * An authorisation's terms at some time.
@@ -506,6 +591,37 @@ valid_from_ms: number,
  * Its end, if it has one.
  */
 valid_to_ms: number | null, quota_rows: number, onward_allowed: boolean, }>;
+
+/**
+ * What makes a grant unusable, now or soon, although no record about the grant says so.
+ */
+export type Risk = "not_shared" | "quota_spent" | "quota_low" | "ending";
+
+/**
+ * The rows that each side has reported. Each has the whole quota.
+ */
+export type RowsUsed = Readonly<{
+/**
+ * The provider's.
+ */
+provider: number,
+/**
+ * The consumer's.
+ */
+consumer: number, }>;
+
+/**
+ * A recorded change that will take effect.
+ */
+export type ScheduledChange = Readonly<{
+/**
+ * When it takes effect.
+ */
+from_ms: number,
+/**
+ * `amendment`, `suspension`, `resumption` or `revocation`.
+ */
+change: string, }>;
 
 export type SentPrepared = Readonly<{ id: string,
 /**
@@ -598,7 +714,7 @@ export type Warning = Readonly<{ code: ShownWarningCode, leaves: ReadonlyArray<n
 /**
  * The name of a [`Warning`].
  */
-export type WarningCode = "backdated" | "expired" | "parallel" | "still_waits" | "ends_sharing" | "unlisted_applicant";
+export type WarningCode = "backdated" | "expired" | "first_quota" | "parallel" | "still_waits" | "ends_sharing" | "unlisted_applicant";
 
 /**
  * Which calendar applies to a year.

@@ -15,8 +15,9 @@ import type { Grant } from "../generated/json";
 import { Loaded } from "../loaded";
 import type { Side } from "../reports/report";
 import { pageHref, thingHref } from "../route";
-import { DataSets, GrantState, IncompleteNotice, Texts } from "../sharing/inline";
+import { DataSets, IncompleteNotice, Texts } from "../sharing/inline";
 import { readGrants } from "../sharing/things";
+import { StateCell } from "./state";
 
 const FILTERS = ["current", "suspended", "ended"] as const;
 type Filter = (typeof FILTERS)[number];
@@ -56,7 +57,7 @@ export function GrantTable({
       name: field("period"),
       cell: ({ terms: { period } }) => <Days fromMs={period.from_ms} toMs={period.to_ms} />,
     },
-    { name: text.state, cell: (grant) => <GrantState of={grant} /> },
+    { name: text.state, cell: (grant) => <StateCell grant={grant} /> },
   ];
 
   return (

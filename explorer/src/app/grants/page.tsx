@@ -9,7 +9,6 @@ import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
 import { REVIEW_TEXT } from "../../text/review";
 import { SHARING_TEXT } from "../../text/sharing";
-import { Fill } from "../../ui/inline";
 import { Card, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
@@ -26,10 +25,10 @@ import { targetHref, thingHref } from "../route";
 import { SearchOutcome } from "../search/outcome";
 import { TermsFacts } from "../sharing/facts";
 import { EventLine, HistoryCard } from "../sharing/history";
-import { DataSets, GRANT_TONES } from "../sharing/inline";
 import { readGrants, readItems } from "../sharing/things";
 import { Viewed } from "../views/viewed";
 import { GrantActions } from "./actions";
+import { GRANT_TONES, RiskLine, RowsUsedFacts } from "./state";
 
 const GRANT: number = Kind.AUTHORISATION_GRANTED;
 const USES = [
@@ -45,39 +44,31 @@ const USES = [
 /** A much used grant has too many uses to verify at each visit. */
 const RECENT_DAYS = 31;
 
-interface StateProps {
-  grant: Grant;
-  items: readonly Item[];
-  unshared: readonly string[];
-}
-
-function StateCard({ grant, items, unshared }: StateProps): JSX.Element {
+function StateCard({ grant, items }: { grant: Grant; items: readonly Item[] }): JSX.Element {
   const text = useText(SHARING_TEXT);
   const { states } = useText(REVIEW_TEXT);
 
-  const isScheduled = ({ effective_ms }: Event): boolean =>
-    effective_ms !== null && effective_ms > grant.now_ms;
-  const cause = grant.history.findLast((event) => event.action === grant.state && !isScheduled(event));
-  const scheduled = grant.has_ended ? [] : grant.history.filter(isScheduled);
-  const isVoid = !grant.has_ended && unshared.length > 0;
+  const isInEffect = ({ effective_ms }: Event): boolean => (effective_ms ?? 0) <= grant.now_ms;
+  const cause = grant.history.findLast((event) => event.action === grant.state && isInEffect(event));
 
   return (
     <Card title={text.now}>
-      <Notice tone={isVoid ? "warning" : GRANT_TONES[grant.state]} title={states[grant.state]} isState>
-        {[...(cause ? [cause] : []), ...scheduled].map((event) => (
+      <Notice tone={GRANT_TONES[grant.state]} title={states[grant.state]} isState>
+        {[...(cause ? [cause] : []), ...grant.pending].map((event) => (
           <p key={event.leaf}>
             <EventLine event={event} />
           </p>
         ))}
-        {isVoid && (
-          <p>
-            <Fill text={text.unshared} values={{ dataSets: <DataSets codes={unshared} /> }} />
+        {grant.risks.map((risk) => (
+          <p key={risk}>
+            <RiskLine risk={risk} grant={grant} />
           </p>
-        )}
+        ))}
         {grant.confidential && <p>{text.confidential}</p>}
       </Notice>
       <Facts>
         <TermsFacts of={grant.terms} items={items} />
+        <RowsUsedFacts grant={grant} />
       </Facts>
       {grant.scheduled_terms && (
         <details>
@@ -145,19 +136,19 @@ function NoGrant({ index }: { index: bigint }): JSX.Element {
 
 export function GrantPage({ index, params }: { index: bigint; params: URLSearchParams }): JSX.Element {
   const load = useLoad(async (signal) => {
-    const { grants, unshared = [] } = await readGrants({ leaf: Number(index) }, signal);
+    const { grants } = await readGrants({ leaf: Number(index) }, signal);
     const [grant] = grants;
-    return { grant, unshared, items: await readItems(grant?.terms.data_sets ?? [], signal) };
+    return { grant, items: await readItems(grant?.terms.data_sets ?? [], signal) };
   });
 
   return (
     <>
       <Title text={useText(RECORD_TEXT).authorisation(index)} />
       <Loaded load={load}>
-        {({ grant, items, unshared }) =>
+        {({ grant, items }) =>
           grant ? (
             <>
-              <StateCard grant={grant} items={items} unshared={unshared} />
+              <StateCard grant={grant} items={items} />
               <HistoryCard events={grant.history} />
               <UsesCard index={index} isAll={params.has("uses")} />
             </>

@@ -51,7 +51,7 @@ function useLines(work: Work, bureau: number): Line[] {
   const text = useText(HOME_TEXT);
   const sources = useSources(bureau);
 
-  const { tasks = [], changes = [] } = valueOf(work.agenda) ?? {};
+  const { tasks = [], changes = [], risks = [] } = valueOf(work.agenda) ?? {};
   const { toAnswer = [], toDecide = [] } = valueOf(work.cases) ?? {};
   const { awaiting = [], findings = [] } = valueOf(work.inbox) ?? {};
 
@@ -70,6 +70,7 @@ function useLines(work: Work, bureau: number): Line[] {
   const answerByMs = toAnswer.flatMap(({ answer_by_ms }) => answer_by_ms ?? []);
   const decidable = toDecide.filter(({ state }) => state !== "open");
   const changedGrants = new Set(changes.map(({ grant }) => grant));
+  const grantsAtRisk = new Set(risks.map(({ leaf }) => leaf));
 
   const lines = [
     toAnswer.length > 0 && {
@@ -81,6 +82,7 @@ function useLines(work: Work, bureau: number): Line[] {
     decidable.length > 0 && { what: text.casesToDecide(decidable.length) },
     awaiting.length > 0 && { what: text.findingsToAnswer, note: sources(awaiting) },
     findings.some(({ returns_to }) => returns_to === bureau) && { what: text.changedFindings },
+    grantsAtRisk.size > 0 && { what: text.grantsAtRisk(grantsAtRisk.size) },
     changedGrants.size > 0 && { what: text.changedGrants(changedGrants.size), note: text.forInformation },
   ];
   return lines.filter((line) => line !== false);

@@ -21,6 +21,8 @@ import { IncompleteNotice } from "../sharing/inline";
 import { ChangesCard } from "./changes";
 import { INBOX_LISTED } from "./inbox";
 import { InboxList, ServedList } from "./lists";
+import { PunctualityCard } from "./punctuality";
+import { RisksCard } from "./risks";
 import { useRows } from "./rows";
 import type { Props, Row } from "./rows";
 import { Unready } from "./unready";
@@ -93,6 +95,8 @@ function BureauInbox(props: Props): JSX.Element {
     <>
       {inbox && <LagNotice basis={inbox.basis} />}
       <WaitingCard work={work} {...props} />
+      <RisksCard risks={valueOf(work.agenda)?.risks ?? []} />
+      <PunctualityCard bureau={props.canReply ? undefined : props.bureau} />
       <ChangesCard changes={valueOf(work.agenda)?.changes ?? []} />
       {inbox && (
         <>

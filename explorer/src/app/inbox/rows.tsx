@@ -9,6 +9,7 @@ import { ACTION_TEXT } from "../../text/write";
 import { Bureau, Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { dayOrMinute, localDate } from "../../ui/time";
+import { needsAnswer } from "../cases/case";
 import { shortened } from "../cases/remark";
 import { useActingBureau } from "../console/staff";
 import { Dates } from "../findings/dates";
@@ -93,19 +94,31 @@ function DutyAction({ duty }: { duty: Duty }): JSX.Element | false {
   );
 }
 
-function useDutyRow(): (duty: Duty) => Row {
+function dutyHref({ kind, leaf, grant }: Duty): string | undefined {
+  switch (kind) {
+    case "application":
+    case "case":
+      return thingHref(kind, leaf);
+    case "recall":
+      return grant === null ? undefined : thingHref("authorisation", grant);
+    case "objection":
+      return undefined;
+  }
+}
+
+export function useDutyRow(canReply: boolean): (duty: Duty) => Row {
   const text = useText(INBOX_TEXT);
   const { colon } = useText(CASES_TEXT);
 
-  const heading = ({ kind, leaf, grant, data_sets }: Duty): ComponentChildren => {
-    const name = text.duties[kind] + (data_sets.length > 0 ? colon : "");
-    if (kind === "objection") return [name, <DataSetLinks codes={data_sets} />];
+  const heading = (duty: Duty): ComponentChildren => {
+    const name = text.duties[duty.kind] + (duty.data_sets.length > 0 ? colon : "");
+    const href = dutyHref(duty);
+    if (!href) return [name, <DataSetLinks codes={duty.data_sets} />];
 
-    const href = grant === null ? thingHref("application", leaf) : thingHref("authorisation", grant);
     return (
       <a href={href}>
         {name}
-        <DataSets codes={data_sets} />
+        <DataSets codes={duty.data_sets} />
       </a>
     );
   };
@@ -117,7 +130,7 @@ function useDutyRow(): (duty: Duty) => Row {
     heading: heading(duty),
     detail: <DutyDetail duty={duty} isShort />,
     from: <Bureau number={duty.bureau} />,
-    action: <DutyAction duty={duty} />,
+    action: canReply && <DutyAction duty={duty} />,
   });
 }
 
@@ -128,13 +141,17 @@ function useCaseRow({ bureau }: Props): (of: Case) => Row {
 
   return (of) => {
     const isAccused = of.bureau === bureau;
-    const dueMs = isAccused ? of.answer_by_ms : of.due_ms;
-    const name = isAccused ? text.caseToAnswer : text.caseToDecide[of.state];
+    const toDecide = of.answered_late ? text.caseAnsweredLate : text.caseToDecide[of.state];
+    const name = isAccused ? text.caseToAnswer : toDecide;
+
+    // The supervisor's own deadline counts once it no longer waits for an answer.
+    const awaitsAnswer = needsAnswer(of) && of.answer_by_ms !== null;
+    const dueMs = awaitsAnswer ? of.answer_by_ms : of.due_ms;
 
     return {
       key: `case ${of.leaf}`,
       due: dueMs === null ? undefined : localDate(dueMs - 1),
-      isOverdue: dueMs !== null && dueMs < Date.now(),
+      isOverdue: awaitsAnswer ? of.state === "overdue" : dueMs !== null && dueMs < Date.now(),
       heading: <a href={thingHref("case", of.leaf)}>{name + (of.type ? colon + topics[of.type] : "")}</a>,
       detail: <Quoted text={shortened(of.ground)} />,
       from: <Bureau number={isAccused ? of.supervisor : (of.bureau ?? of.supervisor)} />,
@@ -172,7 +189,7 @@ function useFindingsRow({ bureau, scope, canReply }: Props): (row: Awaiting) => 
 
 /** The earliest due first. Findings have no due date. */
 export function useRows(work: Work, props: Props): Row[] {
-  const dutyRow = useDutyRow();
+  const dutyRow = useDutyRow(props.canReply);
   const caseRow = useCaseRow(props);
   const findingsRow = useFindingsRow(props);
 

@@ -22,7 +22,13 @@ export interface Work {
   readonly inbox: Load<Inbox>;
 }
 
-const NO_AGENDA: Agenda = { tasks: [], changes: [], calendars: [], incomplete: false };
+/** What another bureau owes. Cases are a part of their own. */
+async function readOwed(bureau: number, signal: AbortSignal): Promise<Agenda> {
+  const replies = await callLocal<Agenda>("replies", { bureau }, signal);
+  const tasks = replies.tasks.filter(({ kind, ended_at_ms }) => kind !== "case" && ended_at_ms === null);
+
+  return { ...replies, tasks };
+}
 
 export function valueOf<T>(load: Load<T>): T | undefined {
   return load.state === "ready" ? load.value : undefined;
@@ -36,7 +42,9 @@ export function partsOf({ agenda, cases, inbox }: Work): Load<unknown>[] {
 export function useWork(bureau: number, scope: Scope, listed: number): Work {
   const isOwn = useLedger().context.bureau === bureau;
 
-  const agenda = useLoad(async (signal) => (isOwn ? callLocal<Agenda>("waiting", {}, signal) : NO_AGENDA));
+  const agenda = useLoad((signal) =>
+    isOwn ? callLocal<Agenda>("waiting", {}, signal) : readOwed(bureau, signal),
+  );
   const inbox = useLoad((signal) => readInbox(bureau, scope, listed, signal));
   const cases = useLoad(async (signal) => {
     const all = (await readCases(undefined, "unproven" in scope, signal)).cases;

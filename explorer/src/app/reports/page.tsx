@@ -22,6 +22,7 @@ import { StatesCard } from "../findings/states";
 import { Summary } from "../findings/summary";
 import { useFindingWords } from "../findings/words";
 import type { Reconciliation } from "../generated/json";
+import { PunctualityCard } from "../inbox/punctuality";
 import { Loaded } from "../loaded";
 import { PrintButton } from "../print";
 import { PeriodForm } from "../search/inputs";
@@ -169,6 +170,7 @@ export function ReportPage({
             )}
             <LagNotice basis={report.basis} />
             <Printed report={report} scope={scope} before={before} />
+            <PunctualityCard scope={scope} />
             <Details report={report} scope={scope} params={params} />
             <WithheldNotice basis={report.basis} cannotTell={report.counts.cannot_tell} />
             <BasisNotice basis={report.basis} dependent={report.not_independent} />

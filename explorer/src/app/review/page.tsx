@@ -6,7 +6,7 @@ import { SHELL_TEXT } from "../../text/shell";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Paged } from "../../ui/table";
-import { formatTime, localDate } from "../../ui/time";
+import { formatTime, localDate, startOfDay } from "../../ui/time";
 import { useLoad } from "../../ui/use-load";
 import { csvFile, sheetOf } from "../csv/file";
 import { useGrantColumns } from "../csv/grants";
@@ -25,8 +25,11 @@ import { GrantTable } from "./table";
 const FILTERS = ["all", ...MARKS, "amended"] as const;
 type Filter = (typeof FILTERS)[number];
 
+/** How far back uses can be searched for. The first is the default. */
+const DAYS = [90, 183, 366, 731];
+
 function GrantsCard({ review, params }: { review: Review; params: URLSearchParams }): JSX.Element {
-  const [text, columns, gaps] = [useText(REVIEW_TEXT), useGrantColumns(), useGaps()];
+  const [text, columns, gaps] = [useText(REVIEW_TEXT), useGrantColumns(review.unused_days), useGaps()];
   const [filter, choose] = useFilter(params, "mark", FILTERS);
   const withMark = (mark: Filter): Reviewed[] =>
     review.grants.filter(({ marks, terms }) =>
@@ -55,7 +58,7 @@ function GrantsCard({ review, params }: { review: Review; params: URLSearchParam
           </div>
           <div class="grants">
             <Paged key={filter} items={shown} size={10}>
-              {(page) => <GrantTable grants={page} />}
+              {(page) => <GrantTable grants={page} days={review.unused_days} />}
             </Paged>
           </div>
         </>
@@ -69,8 +72,10 @@ function GrantsCard({ review, params }: { review: Review; params: URLSearchParam
 export function ReviewPage({ params }: { params: URLSearchParams }): JSX.Element {
   const [text, { fields }] = [useText(REVIEW_TEXT), useText(SEARCH_TEXT)];
   const load = useLoad(async (signal) => {
+    const [dayMs] = readValues(params, "at", "date", parseDate);
     const request = {
-      at_ms: readValues(params, "at", "date", parseDate)[0],
+      at_ms: dayMs === undefined ? undefined : startOfDay(dayMs, 1) - 1,
+      unused_days: DAYS.find((days) => String(days) === params.get("days")),
       unproven: params.has("unproven"),
     };
     return callLocal<Review>("review", request, signal).catch(notFoundIsEmpty);
@@ -83,6 +88,16 @@ export function ReviewPage({ params }: { params: URLSearchParams }): JSX.Element
           <label class="field">
             <span class="field-name">{fields.at}</span>
             <input type="date" name="at" max="9999-12-31" defaultValue={params.get("at") ?? ""} />
+          </label>
+          <label class="field">
+            <span class="field-name">{text.days}</span>
+            <select name="days">
+              {DAYS.map((days) => (
+                <option key={days} value={days} selected={String(days) === params.get("days")}>
+                  {days}
+                </option>
+              ))}
+            </select>
           </label>
           <button type="submit" class="primary">
             {text.review}

@@ -11,21 +11,29 @@ import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { localDate } from "../../ui/time";
-import type { Reviewed } from "../generated/json";
+import { useLoad } from "../../ui/use-load";
+import type { Item, Reviewed } from "../generated/json";
+import { Unshared } from "../grants/state";
 import { SIDES } from "../reports/report";
 import type { Side } from "../reports/report";
 import { targetHref } from "../route";
+import { itemName, readItems } from "../sharing/things";
 
 function Day({ ms }: { ms: number }): JSX.Element {
   return <span class="time">{localDate(ms)}</span>;
 }
 
-function State({ grant: { leaf, state, marks } }: { grant: Reviewed }): JSX.Element {
+function State({ grant: { leaf, state, unshared, marks } }: { grant: Reviewed }): JSX.Element {
   const [text, record] = [useText(REVIEW_TEXT), useText(RECORD_TEXT)];
   return (
     <div class="lines">
       <a href={targetHref("authorisation", String(leaf))}>{record.authorisation(BigInt(leaf))}</a>
       <span>{text.states[state]}</span>
+      {unshared.length > 0 && (
+        <span class="muted">
+          <Unshared codes={unshared} />
+        </span>
+      )}
       {marks.map((mark) => (
         <Status tone="warning">{text.marks[mark]}</Status>
       ))}
@@ -33,8 +41,16 @@ function State({ grant: { leaf, state, marks } }: { grant: Reviewed }): JSX.Elem
   );
 }
 
+/** Until the catalogue is read, or if it cannot be, items show their codes. */
+function useItems({ data_sets, items }: Reviewed["terms"]): readonly Item[] {
+  const load = useLoad((signal) => readItems(items.length > 0 ? data_sets : [], signal));
+  return load.state === "ready" ? load.value : [];
+}
+
 function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { grant: Reviewed }): JSX.Element {
   const [text, common, { field }] = [useText(REVIEW_TEXT), useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
+  const items = useItems(terms);
+
   const list = (name: string, values: readonly string[]): JSX.Element | false =>
     values.length > 0 && (
       <Fact name={field(name)}>
@@ -66,7 +82,10 @@ function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { gran
           <Days fromMs={terms.valid_from_ms} toMs={ends_at_ms ?? 0} />
         </Fact>
         {list("purposes", terms.purposes)}
-        {list("items", terms.items)}
+        {list(
+          "items",
+          terms.items.map((code) => itemName(code, items)),
+        )}
         {list("processor", terms.processor ? [terms.processor] : [])}
         {terms.onward_allowed && <Fact name={field("onward_allowed")}>{common.yes}</Fact>}
       </Facts>
@@ -75,7 +94,7 @@ function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { gran
   );
 }
 
-export function GrantTable({ grants }: { grants: readonly Reviewed[] }): JSX.Element {
+export function GrantTable({ grants, days }: { grants: readonly Reviewed[]; days: number }): JSX.Element {
   const [text, { field }] = [useText(REVIEW_TEXT), useText(SCHEMA_TEXT)];
   const bySide = (value: (grant: Reviewed, side: Side) => JSX.Element | string) => (grant: Reviewed) => (
     <Facts>
@@ -97,17 +116,14 @@ export function GrantTable({ grants }: { grants: readonly Reviewed[] }): JSX.Ele
         <Day ms={use.at_ms} />
       </a>
     ) : (
-      text.noUse
+      text.noUse(days)
     );
   };
   const columns: Column<Reviewed>[] = [
     { name: field("authorisation"), cell: (grant) => <State grant={grant} /> },
     { name: text.terms, cell: (grant) => <TermsInForce grant={grant} />, isWide: true },
-    {
-      name: text.rows,
-      cell: (grant) => (grant.terms.quota_rows === 0 ? text.noQuota : bySide(rows)(grant)),
-    },
-    { name: text.lastUse, cell: bySide(lastUse) },
+    { name: text.rows, cell: bySide(rows) },
+    { name: text.lastUse(days), cell: bySide(lastUse) },
   ];
   return <Table columns={columns} rows={grants} rowKey={({ leaf }) => leaf} />;
 }

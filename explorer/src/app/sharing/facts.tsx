@@ -11,6 +11,7 @@ import { Fact } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import type { Item, Terms } from "../generated/json";
 import { DataSetLinks, Texts } from "./inline";
+import { itemName } from "./things";
 import type { Description, Use, Wish } from "./things";
 
 function TextFact({ name, text }: { name: string; text: string }): JSX.Element | null {
@@ -64,7 +65,7 @@ function UseFacts({ of, items }: Props<Use>): JSX.Element {
   const text = useText(SHARING_TEXT);
   const { field } = useText(SCHEMA_TEXT);
 
-  const names = of.items.map((code) => items.find((item) => item.code === code)?.name || code);
+  const names = of.items.map((code) => itemName(code, items));
   return (
     <>
       <Fact name={field("data_sets")}>

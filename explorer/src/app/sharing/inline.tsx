@@ -3,23 +3,14 @@
 import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
 
-import { REVIEW_TEXT } from "../../text/review";
 import { SHARING_TEXT } from "../../text/sharing";
 import { Joined, Named, Quoted, SurroundingsContext } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Notice, Status } from "../../ui/status";
 import type { Tone } from "../../ui/status";
-import type { Application, Grant } from "../generated/json";
+import type { Application } from "../generated/json";
 import { thingHref } from "../route";
 import type { Listed } from "./things";
-
-export const GRANT_TONES: Readonly<Record<Grant["state"], Tone>> = {
-  "in force": "good",
-  "not yet": "plain",
-  suspended: "warning",
-  expired: "plain",
-  revoked: "bad",
-};
 
 export const APPLICATION_TONES: Readonly<Record<Application["state"], Tone>> = {
   waiting: "warning",
@@ -29,10 +20,6 @@ export const APPLICATION_TONES: Readonly<Record<Application["state"], Tone>> = {
   lapsed: "plain",
   closed: "plain",
 };
-
-export function GrantState({ of: { state } }: { of: Grant }): JSX.Element {
-  return <Status tone={GRANT_TONES[state]}>{useText(REVIEW_TEXT).states[state]}</Status>;
-}
 
 export function ApplicationState({ of: { state } }: { of: Application }): JSX.Element {
   return <Status tone={APPLICATION_TONES[state]}>{useText(SHARING_TEXT).applicationStates[state]}</Status>;

@@ -45,6 +45,10 @@ export function readEntry(data_set: string, signal: AbortSignal): Promise<DataSe
   return callLocal("data-set", { data_set }, signal);
 }
 
+export function itemName(code: string, items: readonly Item[]): string {
+  return items.find((item) => item.code === code)?.name || code;
+}
+
 /** The items of some data sets, as far as the bureau may read their entries. */
 export async function readItems(codes: readonly string[], signal: AbortSignal): Promise<Item[]> {
   const entries = await Promise.all(codes.map((code) => readEntry(code, signal)));

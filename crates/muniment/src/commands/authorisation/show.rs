@@ -1,11 +1,12 @@
 //! `muniment authorisation show`.
 
+use anyhow::Context as _;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::LeafIndex;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_proto::v1::AuthorisationState;
-use muniment_reader::GrantState;
+use muniment_reader::grant::PresentGrant;
 use muniment_sharing::grant::{Grant, GrantFilter};
 use muniment_sharing::{Event, Sharing};
 use serde::Serialize;
@@ -29,7 +30,8 @@ pub(crate) struct ShowArguments {
 
 #[derive(Serialize)]
 struct GrantJson {
-    state: GrantState,
+    #[serde(flatten)]
+    present: PresentGrant,
     authorisation: Value,
     terms: Value,
     history: Option<Vec<Event>>,
@@ -46,19 +48,21 @@ pub(super) async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::
     let stated = Box::pin(client.authorisation(leaf, sharing.freshness)).await?;
 
     let now = grant.as_ref().map_or(sharing.now, |grant| grant.now);
-    let state = GrantState::stated(&stated, now);
+    let present = match &grant {
+        Some(grant) => sharing.present(grant).await?,
+        None => Box::pin(PresentGrant::read_stated(sharing.ledger(), &stated, now))
+            .await?
+            .with_context(|| format!("the member gave no terms for grant {leaf}: ask another member"))?,
+    };
     let terms = grant.as_ref().map_or_else(|| stated_terms(&stated, now.0), |grant| grant.terms().clone());
 
-    let mut lines = vec![("state", state.to_string())];
-    lines.extend(scheduled(&stated, now.0));
+    let mut lines = vec![("state", present.state.to_string())];
+    lines.extend(present.risks.iter().map(|risk| ("at risk", words::risk(*risk, &present, &terms))));
+    for scheduled in &present.scheduled {
+        lines.push(("scheduled", format!("{} from {}", scheduled.change, words::start(scheduled.from_ms))));
+    }
     lines.push(("grant", leaf.to_string()));
     lines.extend(words::stated(words::grant(&sharing, &terms)));
-    if let Some(grant) = &grant {
-        let unshared = sharing.unshared_data_sets(grant).await?;
-        lines.extend(
-            unshared.into_iter().map(|code| ("not shared", format!("{code}, so every use of it is flagged"))),
-        );
-    }
     lines.push(("rows used", rows_used(&stated)));
     lines.extend(
         grant
@@ -67,7 +71,7 @@ pub(super) async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::
     );
 
     let json = GrantJson {
-        state,
+        present,
         authorisation: proto_json::to_json("muniment.v1.AuthorisationState", &stated)?,
         terms: proto_json::to_json("muniment.v1.AuthorisationGranted", &terms)?,
         history: grant.map(|grant| grant.history),
@@ -82,24 +86,6 @@ async fn records_of(sharing: &Sharing<'_>, leaf: LeafIndex) -> anyhow::Result<Op
         Err(error) if error.is_not_permitted() => Ok(None),
         result => Ok(result?.pop()),
     }
-}
-
-/// The recorded changes that have yet to take effect.
-fn scheduled(stated: &AuthorisationState, now_ms: u64) -> Lines {
-    let mut changes = Vec::from_iter(stated.revoked_from_ms.map(|from| (from, "revocation")));
-    changes.extend(stated.versions.iter().map(|version| (version.effective_ms, "amendment")));
-    for period in stated.suspensions.iter().filter_map(|suspension| suspension.period) {
-        if period.from_ms != period.to_ms {
-            changes.extend([(period.from_ms, "suspension"), (period.to_ms, "resumption")]);
-        }
-    }
-
-    changes.retain(|(from, _)| *from > now_ms && stated.revoked_from_ms.is_none_or(|end| *from <= end));
-    changes.sort_unstable();
-    changes
-        .into_iter()
-        .map(|(from, change)| ("scheduled", format!("{change} from {}", words::start(from))))
-        .collect()
 }
 
 fn stated_terms(stated: &AuthorisationState, now_ms: u64) -> AuthorisationGranted {

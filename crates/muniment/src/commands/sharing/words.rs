@@ -7,6 +7,7 @@ use muniment_core::v1::{
     AuthorisationAmended, AuthorisationGranted, CataloguePublished, CatalogueUpdated, Item, Period,
     ShareClass, SharingApplied, SharingMode,
 };
+use muniment_reader::grant::{PresentGrant, Risk, RowsUsed};
 use muniment_reader::words::{local, time};
 use muniment_sharing::{Draft, Event, Sharing};
 
@@ -108,6 +109,18 @@ pub(in crate::commands) fn grant(sharing: &Sharing<'_>, terms: &AuthorisationGra
         ("basis", terms.legal_basis.clone()),
         ("application", terms.application.map(|leaf| leaf.index.to_string()).unwrap_or_default()),
     ]
+}
+
+pub(in crate::commands) fn risk(risk: Risk, present: &PresentGrant, terms: &AuthorisationGranted) -> String {
+    let rows =
+        format!("{} of {} rows are used", present.rows_used.map_or(0, RowsUsed::most), terms.quota_rows);
+
+    match risk {
+        Risk::NotShared => format!("not shared, so every use is flagged: {}", present.unshared.join(", ")),
+        Risk::QuotaSpent => format!("the quota is spent: {rows}"),
+        Risk::QuotaLow => format!("the quota is nearly spent: {rows}"),
+        Risk::Ending => format!("it lasts only until {}", present.ends_at_ms.map(end).unwrap_or_default()),
+    }
 }
 
 /// All that a record states about an entry or a grant. Each of the two always has the same lines.

@@ -66,6 +66,10 @@ fn a_review_of_105_grants_shows_amended_terms_last_uses_and_marks() {
         (sides, &first["terms"]["quota_rows"]),
         ([json!([14, last[0]]), json!([7, last[1]])], &json!(50))
     );
+    let whole_day = printed(&ledger, "hefei", "authorisation review --at 2099-12-31");
+    let next_day = printed(&ledger, "hefei", "authorisation review --at 2100-01-01T00:00");
+    assert_eq!(whole_day["at_ms"].as_u64().unwrap() + 1, next_day["at_ms"]);
+
     let table = run(&ledger, "hefei", "authorisation review").expect_code(0);
     assert!(table.stdout.contains("14 of 50") && table.stderr.contains("NOT PROVEN"), "{}", table.stdout);
 }

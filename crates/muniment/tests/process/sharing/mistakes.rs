@@ -64,7 +64,10 @@ fn a_mistyped_repeated_or_foreign_decision_writes_nothing() {
     }
 
     let dry = result(ledger, "hefei", "authorisation revoke 2 --dry-run");
-    assert_eq!(dry["warnings"], json!(["the grantee also has grant 1 for this data, which is in force"]));
+    assert_eq!(
+        dry["warnings"],
+        json!(["the grantee also has grant 1 for this data, which this does not change"])
+    );
     assert_eq!(result(ledger, "hefei", "catalogue withdraw 出生证明")["leaf"], 6);
 
     assert_eq!(column(ledger, "hefei", "application list", "/state"), json!(["lapsed"]));

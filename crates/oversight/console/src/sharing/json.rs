@@ -3,13 +3,13 @@
 use muniment_client::Dossier;
 use muniment_core::UnixMillis;
 use muniment_core::v1::{AuthorisationGranted, Period};
-use muniment_reader::GrantState;
+use muniment_reader::grant::{PresentGrant, Risk};
 use muniment_sharing::Event;
 use muniment_sharing::application::{Application, State};
-use muniment_sharing::catalogue::Entry;
+use muniment_sharing::catalogue::{Entry, EntryState};
 use muniment_sharing::grant::Grant;
 use muniment_sharing::licence::{Licence, stated};
-use muniment_sharing::waiting::{GrantChange, Task};
+use muniment_sharing::waiting::{GrantAtRisk, GrantChange, Task, TaskState};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -104,6 +104,8 @@ pub(super) struct EntryJson<'a> {
     provider: &'a str,
     #[cfg_attr(test, ts(type = "'published' | 'withdrawn'"))]
     state: &'static str,
+    /// Whether it can be applied for, granted and used.
+    is_shared: bool,
     #[cfg_attr(test, ts(type = "'UNCONDITIONAL' | 'CONDITIONAL' | 'NOT_SHARED'"))]
     share_class: &'static str,
     condition: &'a str,
@@ -119,7 +121,8 @@ impl<'a> EntryJson<'a> {
             data_set: &current.data_set,
             title: &current.title,
             provider: &current.provider,
-            state: entry.state(),
+            state: entry.state().name(),
+            is_shared: entry.state() == EntryState::Shared,
             share_class: current.share_class().as_str_name().trim_start_matches("SHARE_CLASS_"),
             condition: &current.condition,
             personal_data: current.personal_data,
@@ -209,66 +212,74 @@ impl<'a> TermsJson<'a> {
 pub(super) struct GrantJson<'a> {
     #[serde(flatten)]
     dossier: DossierJson,
-    #[cfg_attr(test, ts(type = "GrantState"))]
-    state: GrantState,
-    has_ended: bool,
+    #[serde(flatten)]
+    present: &'a PresentGrant,
     terms: TermsJson<'a>,
     scheduled_terms: Option<TermsJson<'a>>,
     application: Option<u64>,
     history: Vec<EventJson<'a>>,
+    /// The events of its history that will still take effect.
+    pending: Vec<EventJson<'a>>,
     now_ms: u64,
 }
 
 impl<'a> GrantJson<'a> {
-    pub(super) fn of(grant: &'a Grant) -> Self {
-        let scheduled = Some(grant.newest_terms()).filter(|newest| *newest != grant.terms());
+    pub(super) fn of(grant: &'a Grant, present: &'a PresentGrant) -> Self {
+        let is_pending =
+            |event: &&Event| event.effective_ms.is_some_and(|ms| present.changes_at(UnixMillis(ms)));
+
         Self {
             dossier: DossierJson::of(&grant.dossier),
-            state: grant.state(),
-            has_ended: grant.has_ended(),
+            present,
             terms: TermsJson::of(grant.terms()),
-            scheduled_terms: scheduled.map(TermsJson::of),
+            scheduled_terms: grant.scheduled_terms().map(TermsJson::of),
             application: grant.terms().application.map(|leaf| leaf.index),
             history: grant.history.iter().map(EventJson::of).collect(),
+            pending: grant.history.iter().filter(is_pending).map(EventJson::of).collect(),
             now_ms: grant.now.0,
         }
     }
 }
 
-/// A reply that the bureau owes.
+/// A reply that a bureau owes, or that was late.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(super) struct DutyJson<'a> {
-    #[cfg_attr(test, ts(type = "'application' | 'objection' | 'recall'"))]
+    #[cfg_attr(test, ts(type = "'application' | 'objection' | 'recall' | 'case'"))]
     kind: &'static str,
     leaf: u64,
-    #[cfg_attr(test, ts(type = "'open' | 'overdue'"))]
+    #[cfg_attr(test, ts(type = "'open' | 'overdue' | 'answered late' | 'never answered'"))]
     state: &'static str,
     /// The bureau that waits for it.
     bureau: u32,
+    owed_by: Option<u32>,
     data_sets: &'a [String],
     /// The purposes, the ground or the reason.
     text: &'a str,
     grant: Option<u64>,
     due_day: Option<String>,
-    /// The exact time, if a recall states one.
+    /// The exact time, if a recall or a case states one.
     due_ms: Option<u64>,
     wanted_by_ms: Option<u64>,
+    /// When it stopped being owed.
+    ended_at_ms: Option<u64>,
 }
 
 impl<'a> DutyJson<'a> {
-    pub(super) fn of(task: &'a Task, now: UnixMillis) -> Self {
+    pub(super) fn of(task: &'a Task, state: TaskState) -> Self {
         Self {
             kind: task.kind.name(),
             leaf: task.leaf.0,
-            state: task.state(now),
+            state: state.name(),
             bureau: task.bureau.0,
+            owed_by: task.owed_by.map(|bureau| bureau.0),
             data_sets: &task.topic.data_sets,
             text: &task.topic.text,
             grant: task.topic.grant.map(|grant| grant.0),
             due_day: task.due.as_ref().map(|due| due.day.to_string()),
             due_ms: task.due.as_ref().and_then(|due| due.time).map(|time| time.0),
             wanted_by_ms: task.wanted_by.map(|time| time.0),
+            ended_at_ms: task.end.map(|end| end.at.0),
         }
     }
 }
@@ -285,6 +296,23 @@ pub(super) struct GrantChangeJson<'a> {
 impl<'a> GrantChangeJson<'a> {
     pub(super) fn of(change: &'a GrantChange) -> Self {
         Self { grant: change.grant.0, data_sets: &change.data_sets, event: EventJson::of(&change.event) }
+    }
+}
+
+/// A held grant that is unusable or will be soon.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct GrantAtRiskJson<'a> {
+    risk: Risk,
+    leaf: u64,
+    terms: TermsJson<'a>,
+    #[serde(flatten)]
+    present: &'a PresentGrant,
+}
+
+impl<'a> GrantAtRiskJson<'a> {
+    pub(super) fn of(GrantAtRisk { grant, present, risk }: GrantAtRisk<'a>) -> Self {
+        Self { risk, leaf: grant.leaf().0, terms: TermsJson::of(grant.terms()), present }
     }
 }
 

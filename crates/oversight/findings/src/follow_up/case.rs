@@ -94,7 +94,7 @@ pub struct Case {
     /// The supervisor's decision.
     pub closing: Option<Closing>,
     text: String,
-    pub(super) opened_at: UnixMillis,
+    pub(crate) opened_at: UnixMillis,
     /// The supervisor's own deadline, or 0.
     due_ms: u64,
 }
@@ -124,7 +124,7 @@ pub struct Closing {
     /// Why it is only a claim, if it is.
     pub doubt: Option<Doubt>,
     pub(super) outcome: v1::Result,
-    pub(super) accepted_at: UnixMillis,
+    pub(crate) accepted_at: UnixMillis,
     /// The corrections that it covers. They ascend.
     pub(super) references: Vec<u64>,
     pub(super) text: String,
@@ -378,6 +378,7 @@ impl Case {
             due_ms: Some(self.due_ms).filter(|due_ms| *due_ms > 0),
             confidential: self.is_confidential,
             state: self.state,
+            answered_late: self.is_answered_late(),
             replies: self.replies.iter().map(|reply| reply.json(bureaus)).collect(),
             closing,
         }
@@ -405,6 +406,8 @@ pub struct CaseJson<'a> {
     due_ms: Option<u64>,
     confidential: bool,
     state: CaseState,
+    /// Whether the first reply came after the deadline.
+    answered_late: bool,
     replies: Vec<ReplyJson<'a>>,
     closing: Option<ClosingJson<'a>>,
 }

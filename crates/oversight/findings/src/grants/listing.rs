@@ -2,9 +2,10 @@
 
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
-use muniment_core::{Kind, LeafIndex};
+use muniment_core::{Kind, LeafIndex, UnixMillis};
+use muniment_reader::grant::{GrantFacts, PresentGrant};
 use muniment_reader::reads::{of_kinds, scan_until};
-use muniment_reader::{Error, Result, Source, Spool, Spooled};
+use muniment_reader::{Error, Ledger, Result, Source as _, Spool, Spooled};
 use muniment_state_machine::state::entities::Authorisation;
 
 use super::applicants::Applicants;
@@ -13,39 +14,31 @@ use crate::read::Evaluator;
 
 /// Visits the first `limit` grants at or after a leaf. Each comes with its state, unless that is withheld.
 pub async fn each_grant<E: From<Error>>(
-    source: &dyn Source,
+    ledger: Ledger<'_>,
     from: LeafIndex,
     limit: usize,
-    mut visit: impl FnMut(&LedgerRecord, Option<&Authorisation>) -> Result<(), E>,
+    now: UnixMillis,
+    mut visit: impl FnMut(&LedgerRecord, Option<(&Authorisation, &PresentGrant)>) -> Result<(), E>,
 ) -> Result<(), E> {
-    let evaluator = Evaluator::open(source, source.now()).await?;
+    let evaluator = Evaluator::open(&ledger, now).await?;
 
     let mut listing = Listing::new(from, limit);
-    scan_until(source, of_kinds(&DECISIONS), evaluator.basis.end, &mut |found| listing.add(found)).await?;
-    let Listing { mut records, applicants, last_withheld, .. } = listing;
+    scan_until(&ledger, of_kinds(&DECISIONS), evaluator.basis.end, &mut |found| listing.add(found)).await?;
 
-    let is_outdated = |history: &History| {
-        let is_foreign = |caller| !history.is_party(caller, &evaluator.context.owners.today);
-        Some(history.granted.leaf) < last_withheld
-            && source.caller().is_some_and(|caller| is_foreign(caller.0))
+    let is_foreign = |history: &History| {
+        ledger.caller().is_some_and(|caller| !history.is_party(caller.0, &evaluator.context.owners.today))
     };
 
-    // The changes to a grant come before the grant itself.
-    let mut changes = Vec::new();
-    records.each(|spooled| {
-        let found = LedgerRecord::try_from(spooled)?;
-        if found.stub.kind != Kind::AuthorisationGranted.number() {
-            changes.push(found);
-            return Ok(());
-        }
+    let mut facts = GrantFacts::default();
+    listing.each::<Error>(is_foreign, |_, known| {
+        known.into_iter().for_each(|known| facts.want(known, now));
+        Ok(())
+    })?;
+    facts.read(ledger).await?;
 
-        let changes = std::mem::take(&mut changes);
-        let Some(mut history) = History::new(&found, applicants.of(&found)) else {
-            return visit(&found, None);
-        };
-        changes.iter().for_each(|change| history.add(change));
-
-        visit(&found, (!is_outdated(&history)).then(|| history.latest()))
+    listing.each(is_foreign, |found, known| {
+        let present = known.map(|known| facts.present(known, now));
+        visit(found, known.zip(present.as_ref()))
     })
 }
 
@@ -65,6 +58,33 @@ impl Listing {
     fn new(from: LeafIndex, limit: usize) -> Self {
         let applicants = Applicants::default();
         Self { from, limit, leaves: Vec::new(), records: Spool::new(), applicants, last_withheld: None }
+    }
+
+    /// A reader that is no party of a grant may lack one of its changes, so it gets no state if any is withheld.
+    fn each<E: From<Error>>(
+        &mut self,
+        is_foreign: impl Fn(&History) -> bool,
+        mut visit: impl FnMut(&LedgerRecord, Option<&Authorisation>) -> Result<(), E>,
+    ) -> Result<(), E> {
+        // The changes to a grant come before the grant itself.
+        let mut changes = Vec::new();
+
+        self.records.each(|spooled| {
+            let found = LedgerRecord::try_from(spooled)?;
+            if found.stub.kind != Kind::AuthorisationGranted.number() {
+                changes.push(found);
+                return Ok(());
+            }
+
+            let changes = std::mem::take(&mut changes);
+            let Some(mut history) = History::new(&found, self.applicants.of(&found)) else {
+                return visit(&found, None);
+            };
+            changes.iter().for_each(|change| history.add(change));
+
+            let is_outdated = Some(found.leaf) < self.last_withheld && is_foreign(&history);
+            visit(&found, (!is_outdated).then(|| history.latest()))
+        })
     }
 
     fn add(&mut self, found: &LedgerRecord) -> Result<()> {

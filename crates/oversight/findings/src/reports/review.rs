@@ -3,12 +3,11 @@
 mod last_uses;
 mod uses;
 
-use futures::{StreamExt as _, TryStreamExt as _, stream};
-use muniment_core::{LeafIndex, Reason, UnixMillis};
+use muniment_core::{LeafIndex, UnixMillis};
 use muniment_io::utc;
-use muniment_reader::reads::CONCURRENCY;
+use muniment_reader::grant::{ENDING_DAYS, GrantFacts, GrantState, PresentGrant, terms_at};
 use muniment_reader::words::local;
-use muniment_reader::{Basis, DAY_MS, GrantState, Ledger, Result, Source, terms_at};
+use muniment_reader::{Basis, DAY_MS, Ledger, Result, Source};
 use muniment_state_machine::state::entities::Authorisation;
 use muniment_state_machine::state::period::Period;
 use serde::Serialize;
@@ -79,7 +78,7 @@ impl ReviewOptions {
     /// The default of [`Self::unused_days`].
     pub const UNUSED_DAYS: u32 = 90;
     /// The default of [`Self::expiring_days`].
-    pub const EXPIRING_DAYS: u32 = 30;
+    pub const EXPIRING_DAYS: u32 = ENDING_DAYS;
 }
 
 /// A review of the grants that the caller may read. Its basis counts grants.
@@ -100,6 +99,7 @@ struct Reviewed {
     submitter: u32,
     #[cfg_attr(feature = "typescript", ts(type = "GrantState"))]
     state: GrantState,
+    unshared: Vec<String>,
     grantor: String,
     grantee: String,
     terms: Terms,
@@ -107,6 +107,8 @@ struct Reviewed {
     provider: Usage,
     consumer: Usage,
     marks: Vec<Mark>,
+    #[serde(skip)]
+    authorisation: Authorisation,
 }
 
 /// One side's use of a grant.
@@ -119,7 +121,7 @@ struct Usage {
 }
 
 impl Review {
-    /// Reviews all grants, without their counters.
+    /// Reviews all grants by their records alone. [`Self::checked`] completes the result.
     pub async fn read(source: &dyn Source, options: ReviewOptions) -> Result<Self> {
         Self::with_known(source, None, options).await
     }
@@ -160,23 +162,26 @@ impl Review {
         Ok(Self { basis, options, grants: reviewed })
     }
 
-    /// Adds each side's rows, as one member has counted them until now.
-    pub async fn with_counters(mut self, ledger: Ledger<'_>) -> Result<Self> {
-        let leaves: Vec<_> = self.grants.iter().map(|grant| LeafIndex(grant.leaf)).collect();
-        let rows = |leaf| async move {
-            match ledger.client.authorisation(leaf, ledger.freshness).await {
-                Ok(state) => Ok([Some(state.provider_rows), Some(state.consumer_rows)]),
-                Err(error) if matches!(error.reason(), Some(Reason::NotPermitted | Reason::NotFound)) => {
-                    Ok([None; 2])
-                }
-                Err(error) => Err(error),
-            }
-        };
+    /// Adds one member's word on each side's rows until now, and on whether the data sets are shared. `chosen` is
+    /// the time of the review, unless that is the present.
+    pub async fn checked(mut self, ledger: Ledger<'_>, chosen: Option<UnixMillis>) -> Result<Self> {
+        let at = UnixMillis(self.options.at_ms);
+        let past = chosen.filter(|time| *time < ledger.now());
 
-        let counters: Vec<_> =
-            stream::iter(leaves).map(rows).buffered(CONCURRENCY).boxed().try_collect().await?;
-        for (grant, counters) in self.grants.iter_mut().zip(counters) {
-            [grant.provider.rows, grant.consumer.rows] = counters;
+        let mut facts = past.map_or_else(GrantFacts::default, GrantFacts::of_past);
+        for grant in &self.grants {
+            facts.want(&grant.authorisation, at);
+            facts.want_rows(&grant.authorisation);
+        }
+        facts.read(ledger).await?;
+
+        for grant in &mut self.grants {
+            let present = facts.present(&grant.authorisation, at);
+
+            grant.state = present.state;
+            grant.unshared = present.unshared;
+            grant.provider.rows = present.rows_used.map(|rows| rows.provider);
+            grant.consumer.rows = present.rows_used.map(|rows| rows.consumer);
         }
         Ok(self)
     }
@@ -216,6 +221,7 @@ impl Review {
                 "at {}: {unused} with no use reported in {unused_days} days, {expiring} expiring within {expiring_days} days",
                 utc(UnixMillis(at_ms))
             ),
+            format!("a last use is shown only within those {unused_days} days: for more, raise --unused"),
             "the rows are one member's counters of today, and are NOT PROVEN".to_owned(),
             format!("grants: {}", self.basis),
         ]
@@ -248,8 +254,8 @@ impl Reviewed {
         options: ReviewOptions,
     ) -> Self {
         let at = UnixMillis(options.at_ms);
-        let state = GrantState::at(authorisation, at);
-        let ends_at_ms = end_after(authorisation, at).map(|end| end.0);
+        let PresentGrant { state, ends_at_ms, unshared, .. } =
+            PresentGrant::by_records_alone(authorisation, at);
 
         let mut marks = Vec::new();
         if matches!(state, GrantState::InForce | GrantState::Suspended) {
@@ -264,6 +270,7 @@ impl Reviewed {
             leaf: leaf.0,
             submitter: submitter.0,
             state,
+            unshared,
             grantor,
             grantee,
             terms: Terms::at(authorisation, at),
@@ -271,6 +278,7 @@ impl Reviewed {
             provider,
             consumer,
             marks,
+            authorisation: authorisation.clone(),
         }
     }
 
@@ -306,19 +314,4 @@ impl Reviewed {
             last_use(&self.consumer),
         ]
     }
-}
-
-/// When the terms at `at` end, unless a later amendment extends them in time; or an earlier revocation.
-fn end_after(authorisation: &Authorisation, at: UnixMillis) -> Option<UnixMillis> {
-    let later = authorisation.versions.iter().filter(|version| version.effective > at);
-    let end = later.fold(terms_at(authorisation, at).valid.until, |end, next| {
-        if next.effective > end {
-            end
-        } else if next.valid.from > next.effective {
-            next.effective
-        } else {
-            next.valid.until.max(next.effective)
-        }
-    });
-    Some(end.min(authorisation.revoked_from.unwrap_or(end))).filter(|end| *end != Period::ALWAYS.until)
 }

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use muniment_core::question::VALUES_MAX;
-use muniment_core::v1::{ShareClass, Word};
+use muniment_core::v1::Word;
 use muniment_core::{BureauNumber, spelling};
 use muniment_proto::v1::ListDossiersRequest;
 
-use super::Entry;
+use super::{Entry, EntryState};
 use crate::RefusalKind::{Conflict, Invalid, Unknown};
 use crate::limits::{distinct, ensure_short};
 use crate::names::{codes, hint, is_called, spellings};
@@ -163,18 +163,17 @@ pub(super) fn full_codes(typed: &str) -> Result<Vec<String>> {
 pub(crate) fn ensure_shared(entry: &Entry) -> Result<()> {
     let data_set = &entry.current.data_set;
 
-    if entry.dossier.is_closed {
-        return Err(
-            Conflict.coded(RefusalCode::Withdrawn, format!("{data_set} was withdrawn from the catalogue"))
-        );
-    }
-    if entry.current.share_class() == ShareClass::NotShared {
-        return Err(Conflict.coded(
+    match entry.state() {
+        EntryState::Shared => Ok(()),
+        EntryState::NotShared => Err(Conflict.coded(
             RefusalCode::NotShared,
             format!("{data_set} is not shared: its provider must update the entry first"),
-        ));
+        )),
+        EntryState::Withdrawn => {
+            Err(Conflict
+                .coded(RefusalCode::Withdrawn, format!("{data_set} was withdrawn from the catalogue")))
+        }
     }
-    Ok(())
 }
 
 /// The codes of items that are typed by code or name. Any code is taken if an entry lists no items.

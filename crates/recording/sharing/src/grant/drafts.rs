@@ -5,7 +5,7 @@ use muniment_core::v1::{
     AuthorisationAmended, AuthorisationGranted, AuthorisationResumed, AuthorisationRevoked,
     AuthorisationSuspended, Leaf, Period,
 };
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
 use muniment_reader::words::time;
 use muniment_state_machine::state::period;
 
@@ -96,6 +96,7 @@ impl Sharing<'_> {
         }
 
         let has_expired = terms.valid.is_some_and(|valid| (1..=grant.now.0).contains(&valid.to_ms));
+        let restarts_count = self.restarts_count(grant, &terms).await?;
         let amendment = AuthorisationAmended {
             authorisation: Some(Leaf { index: leaf.0 }),
             effective_ms: effective.0,
@@ -114,7 +115,21 @@ impl Sharing<'_> {
                 "its end is in the past, so it covers no further use",
             ));
         }
+        if restarts_count {
+            draft.warnings.push(Warning::coded(WarningCode::FirstQuota, FIRST_QUOTA));
+        }
         Ok(draft)
+    }
+
+    /// Whether new terms are a grant's first with a quota, and the rules in force then count from 0.
+    async fn restarts_count(&self, grant: &Grant, terms: &AuthorisationGranted) -> Result<bool> {
+        let has_had_quota = grant.authorisation.versions.iter().any(|version| version.quota_rows > 0);
+        if has_had_quota || terms.quota_rows == 0 {
+            return Ok(false);
+        }
+
+        let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
+        Ok(rules >= u32::from(RulesVersion::FOLLOW_UP.0))
     }
 
     /// Drafts a suspension, resumption or revocation, from `effective` or else from when it is recorded.
@@ -171,9 +186,10 @@ impl Sharing<'_> {
         if terms.application.is_none()
             && let Some(same) = parallel.iter().find(|known| is_repeated_by(known, &terms))
         {
+            let state = self.present(same).await?.state;
             return Err(Conflict.coded(
                 RefusalCode::AlreadyGranted,
-                format!("grant {} has these terms already, and is {}", same.leaf(), same.state()),
+                format!("grant {} has these terms already. Its state is: {state}", same.leaf()),
             ));
         }
 
@@ -218,6 +234,8 @@ impl Sharing<'_> {
 const WARNED_MAX: usize = 20;
 const BACKDATED: &str =
     "it starts in the past. Any earlier use that it covers counts as your bureau's late paperwork";
+const FIRST_QUOTA: &str =
+    "this is the grant's first quota, so counting restarts at 0. The rows used so far are not taken from it";
 
 /// Whether new terms would add nothing to a grant.
 fn is_repeated_by(known: &Grant, terms: &AuthorisationGranted) -> bool {
@@ -235,7 +253,7 @@ fn warn_of_parallel(grants: &[Grant], except: Option<LeafIndex>) -> impl Iterato
     let others = grants.iter().filter(move |grant| !grant.has_ended() && Some(grant.leaf()) != except);
     others.map(|grant| {
         let text =
-            format!("the grantee also has grant {} for this data, which is {}", grant.leaf(), grant.state());
+            format!("the grantee also has grant {} for this data, which this does not change", grant.leaf());
         Warning::coded(WarningCode::Parallel, text).about([grant.leaf()])
     })
 }

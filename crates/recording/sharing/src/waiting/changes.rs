@@ -1,7 +1,8 @@
-//! What other bureaus have done to the grants that a bureau holds.
+//! What other bureaus have done to the grants that a bureau holds, and what else threatens them.
 
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_reader::RECENT_DAYS;
+use muniment_reader::grant::{PresentGrant, Risk};
 
 use super::Agenda;
 use crate::grant::{Grant, GrantFilter};
@@ -18,6 +19,17 @@ pub struct GrantChange {
     pub data_sets: Vec<String>,
     /// The change.
     pub event: Event,
+}
+
+/// A grant that is unusable or will be soon, although no record about it says so. It needs no reply.
+#[derive(Clone, Copy, Debug)]
+pub struct GrantAtRisk<'a> {
+    /// The grant.
+    pub grant: &'a Grant,
+    /// Its present state.
+    pub present: &'a PresentGrant,
+    /// One of that state's risks.
+    pub risk: Risk,
 }
 
 impl GrantChange {
@@ -41,30 +53,40 @@ impl GrantChange {
 }
 
 impl Sharing<'_> {
-    pub(super) async fn grant_changes(&self, agenda: &mut dyn Agenda) -> Result<()> {
+    pub(super) async fn grant_news(&self, agenda: &mut dyn Agenda) -> Result<()> {
         let own = Some(self.bureau()?);
-        let changed_since = Some(UnixMillis(self.now.0.saturating_sub(RECENT_MS)));
-        let held = GrantFilter { holder_bureau: own, changed_since, ..GrantFilter::default() };
+        let held = GrantFilter { holder_bureau: own, ..GrantFilter::default() };
 
-        let add_changes = |grant: Grant| {
+        let add_news = |grant: &Grant, present: &PresentGrant| {
+            for &risk in &present.risks {
+                agenda.add_risk(GrantAtRisk { grant, present, risk })?;
+            }
             if grant.dossier.provider_bureau == own {
                 return Ok(());
             }
 
-            let is_overtaken = |event: &Event| {
-                grant.authorisation.revoked_from.is_some_and(|end| event.effective_ms > Some(end.0))
-            };
-            let changes =
-                grant.history.iter().filter(|event| !is_overtaken(event)).map(|event| GrantChange {
-                    grant: grant.leaf(),
-                    data_sets: grant.terms().data_sets.clone(),
-                    event: event.clone(),
-                });
-
-            let mut news = changes.filter(|change| change.is_near(self.now) || change.is_scheduled(self.now));
-            news.try_for_each(|change| agenda.add_change(change))
+            self.changes_of(grant, present).try_for_each(|change| agenda.add_change(change))
         };
-        self.each_grant::<crate::Error>(held, add_changes).await
+        Box::pin(self.each_present_grant::<crate::Error>(held, add_news)).await
+    }
+
+    /// A grant's recent changes, and those that will take effect.
+    fn changes_of(&self, grant: &Grant, present: &PresentGrant) -> impl Iterator<Item = GrantChange> {
+        let changes = grant.history.iter().map(|event| GrantChange {
+            grant: grant.leaf(),
+            data_sets: grant.terms().data_sets.clone(),
+            event: event.clone(),
+        });
+
+        changes.filter(|change| {
+            if change.is_scheduled(grant.now) {
+                return present.changes_at(change.effective_at());
+            }
+
+            let revoked_from = grant.authorisation.revoked_from;
+            let was_overtaken = revoked_from.is_some_and(|end| change.event.effective_ms > Some(end.0));
+            change.is_near(self.now) && !was_overtaken
+        })
     }
 }
 

@@ -21,6 +21,12 @@ pub struct Due {
 }
 
 impl Due {
+    /// An exact time. Midnight ends the day before.
+    #[must_use]
+    pub fn at(time: UnixMillis) -> Self {
+        Self { day: local_day(UnixMillis(time.0.saturating_sub(1))), time: Some(time), calendars: Vec::new() }
+    }
+
     /// Some working days after the day of acceptance.
     pub(super) fn counted(calendar: &Calendar, accepted_at: UnixMillis, working_days: u8) -> Self {
         let (day, calendars) = calendar.count_from(local_day(accepted_at), working_days);
@@ -40,7 +46,9 @@ impl Due {
         })
     }
 
-    pub(super) fn has_passed(&self, now: UnixMillis) -> bool {
+    /// Whether a reply at this time is late.
+    #[must_use]
+    pub fn has_passed(&self, now: UnixMillis) -> bool {
         self.time.map_or_else(|| local_day(now) > self.day, |time| now >= time)
     }
 }

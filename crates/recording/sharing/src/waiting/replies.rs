@@ -1,4 +1,4 @@
-//! Finds the applications, objections and recalls that a bureau must reply to.
+//! Finds the applications, objections and recalls that need a reply, or that needed one.
 
 use std::collections::{BTreeMap, BTreeSet, btree_map};
 
@@ -8,10 +8,12 @@ use muniment_core::v1::{CatalogueUpdated, ShareClass};
 use muniment_core::{Kind, LeafIndex, RulesVersion, UnixMillis};
 use muniment_proto::v1::ListDossiersRequest;
 
-use super::{Deadlines, Due, Task, TaskKind, Topic};
-use crate::application::{Application, ApplicationFilter};
+use super::{Deadlines, Due, End, ReplySelection, Task, TaskKind, Topic};
+use crate::application::{Application, State};
 use crate::calendar::Calendar;
+use crate::catalogue::EntryState;
 use crate::objection::Objection;
+use crate::pages::Pages;
 use crate::recall::Recall;
 use crate::{Event, Result, Sharing};
 
@@ -20,33 +22,69 @@ const MAYBE_UNANSWERABLE: &str =
 
 type AddTask<'a> = &'a mut (dyn FnMut(Task) -> Result<()> + Send);
 
+/// The open dossiers that meet some conditions, and then those that have closed recently enough to be selected.
+struct Candidates<'a> {
+    open: Pages<'a>,
+    changed: Option<Pages<'a>>,
+}
+
+impl Candidates<'_> {
+    async fn next(&mut self) -> Result<Option<Vec<Dossier>>> {
+        if let Some(page) = self.open.next().await? {
+            return Ok(Some(page));
+        }
+
+        let Some(changed) = &mut self.changed else { return Ok(None) };
+        let page = changed.next().await?;
+
+        // It is not known when a withheld record has closed a dossier.
+        let has_closed = |dossier: &Dossier| dossier.is_closed && !dossier.later.is_empty();
+        Ok(page.map(|page| page.into_iter().filter(has_closed).collect()))
+    }
+}
+
 impl Sharing<'_> {
+    fn candidates(
+        &self,
+        kind: Kind,
+        request: ListDossiersRequest,
+        selection: ReplySelection,
+    ) -> Candidates<'_> {
+        let changed = selection.ended_since.map(|since| {
+            self.pages(kind, ListDossiersRequest { changed_from_ms: since.0, ..request.clone() }, usize::MAX)
+        });
+        let open = self.pages(kind, ListDossiersRequest { open_only: true, ..request }, usize::MAX);
+
+        Candidates { open, changed }
+    }
+
     pub(super) async fn applications_to_decide(
         &self,
+        selection: ReplySelection,
         calendar: &Calendar,
         deadlines: Deadlines,
         add: AddTask<'_>,
     ) -> Result<()> {
-        let filter = ApplicationFilter {
-            provider_bureau: Some(self.bureau()?),
-            waiting_only: true,
-            ..Default::default()
-        };
         let mut histories = BTreeMap::new();
-        let mut pages = self.application_pages(&filter);
+        let mut pages = self.candidates(Kind::SharingApplied, to_provider(selection), selection);
 
         while let Some(page) = pages.next().await? {
-            for application in self.applications_in(page, &filter).await? {
+            let applications = page.into_iter().map(|dossier| self.application_of(dossier));
+            let mut applications = applications.collect::<Result<Vec<_>>>()?;
+            self.add_entries(applications.iter_mut().collect()).await?;
+
+            for application in applications {
                 let is_unconditional = self.was_unconditional(&application, &mut histories).await?;
                 let days =
                     if is_unconditional { deadlines.unconditional_days } else { deadlines.conditional_days };
+                let end = end_of(&application);
 
                 let Application { terms, dossier, .. } = application;
                 let due = Due::counted(calendar, dossier.first.stub.accepted_at, days);
                 let what = format!("{}, for {}", terms.data_sets.join(", "), terms.purposes.join(", "));
                 let topic =
                     Topic { data_sets: terms.data_sets, text: terms.purposes.join(", "), grant: None };
-                add(Task { topic, ..self.task(TaskKind::Application, &dossier, what, Some(due)) })?;
+                add(Task { topic, end, ..self.task(TaskKind::Application, &dossier, what, Some(due)) })?;
             }
         }
         Ok(())
@@ -79,13 +117,12 @@ impl Sharing<'_> {
 
     pub(super) async fn objections_to_answer(
         &self,
+        selection: ReplySelection,
         calendar: &Calendar,
         deadlines: Deadlines,
         add: AddTask<'_>,
     ) -> Result<()> {
-        let own = self.bureau()?;
-        let request = ListDossiersRequest { provider_bureau: own.0, open_only: true, ..Default::default() };
-        let mut pages = self.pages(Kind::ObjectionRaised, request, usize::MAX);
+        let mut pages = self.candidates(Kind::ObjectionRaised, to_provider(selection), selection);
 
         while let Some(page) = pages.next().await? {
             let objections = page.into_iter().map(Objection::of).collect::<Result<Vec<_>>>()?;
@@ -98,7 +135,7 @@ impl Sharing<'_> {
                 task.topic.data_sets.extend(Some(raised.data_set.clone()).filter(|code| !code.is_empty()));
                 task.wanted_by = (raised.due_ms != 0).then_some(UnixMillis(raised.due_ms));
 
-                if doubtful.contains(&raised.data_set) {
+                if doubtful.contains(&dossier.first.leaf) {
                     task.what.push_str(MAYBE_UNANSWERABLE);
                 } else {
                     task.due = Some(Due::counted(calendar, task.accepted_at, deadlines.objection_days));
@@ -109,14 +146,15 @@ impl Sharing<'_> {
         Ok(())
     }
 
-    /// The data sets about which the rules may refuse the caller's answer.
+    /// The open objections whose answers the rules may refuse.
     ///
     /// Before version 5 they do so for another bureau's entry. That is withheld, so it looks like no entry at all.
-    async fn maybe_unanswerable(&self, objections: &[Objection]) -> Result<BTreeSet<String>> {
-        let named = objections.iter().map(|objection| objection.raised.data_set.clone());
-        let mut codes: BTreeSet<String> = named.filter(|code| !code.is_empty()).collect();
-        if codes.is_empty() {
-            return Ok(codes);
+    async fn maybe_unanswerable(&self, objections: &[Objection]) -> Result<BTreeSet<LeafIndex>> {
+        let names_data_set =
+            |objection: &&Objection| !objection.dossier.is_closed && !objection.raised.data_set.is_empty();
+        let objections = Vec::from_iter(objections.iter().filter(names_data_set));
+        if objections.is_empty() {
+            return Ok(BTreeSet::new());
         }
 
         let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
@@ -124,25 +162,32 @@ impl Sharing<'_> {
             return Ok(BTreeSet::new());
         }
 
-        for entry in self.entries_of(&Vec::from_iter(codes.clone())).await? {
-            if entry.dossier.provider_bureau == Some(self.bureau()?) {
-                codes.remove(&entry.current.data_set);
-            }
-        }
-        Ok(codes)
+        let codes = BTreeSet::from_iter(objections.iter().map(|objection| objection.raised.data_set.clone()));
+        let entries = self.entries_of(&Vec::from_iter(codes)).await?;
+        let is_of_provider = |Objection { raised, dossier }: &Objection| {
+            let entry = entries.iter().find(|entry| entry.current.data_set == raised.data_set);
+            entry.is_some_and(|entry| entry.dossier.provider_bureau == dossier.provider_bureau)
+        };
+
+        let foreign = objections.into_iter().filter(|objection| !is_of_provider(objection));
+        Ok(foreign.map(|objection| objection.dossier.first.leaf).collect())
     }
 
-    pub(super) async fn recalls_to_confirm(&self, calendar: &Calendar, add: AddTask<'_>) -> Result<()> {
-        let own = self.bureau()?;
-        let open = ListDossiersRequest { open_only: true, ..Default::default() };
-        let received = ListDossiersRequest { consumer_bureau: own.0, ..open.clone() };
-        let issued = ListDossiersRequest { provider_bureau: own.0, ..open };
+    pub(super) async fn recalls_to_confirm(
+        &self,
+        selection: ReplySelection,
+        calendar: &Calendar,
+        add: AddTask<'_>,
+    ) -> Result<()> {
+        let consumer_bureau = selection.bureau.map_or(0, |bureau| bureau.0);
+        let received = ListDossiersRequest { consumer_bureau, ..Default::default() };
 
-        for (request, is_received) in [(received, true), (issued, false)] {
-            let mut pages = self.pages(Kind::DataRecalled, request, usize::MAX);
+        // The grantor's bureau confirms if none acts for the grantee.
+        for (request, is_received) in [(received, true), (to_provider(selection), false)] {
+            let mut pages = self.candidates(Kind::DataRecalled, request, selection);
 
             while let Some(mut page) = pages.next().await? {
-                page.retain(|dossier| is_received || dossier.consumer_bureau.is_none());
+                page.retain(|dossier| dossier.consumer_bureau.is_some() == is_received);
                 for dossier in page {
                     add(self.recall_task(&Recall::of(dossier)?, calendar).await?)?;
                 }
@@ -162,23 +207,51 @@ impl Sharing<'_> {
         let wanted_by = is_put_off.then_some(UnixMillis(recall.issued.due_ms));
 
         let topic = Topic { data_sets, text: recall.issued.reason.clone(), grant: Some(recall.grant) };
-        Ok(Task { wanted_by, topic, ..self.task(TaskKind::Recall, &recall.dossier, summary, due) })
+        let owed_by = recall.dossier.consumer_bureau.or(recall.dossier.provider_bureau);
+        Ok(Task { owed_by, wanted_by, topic, ..self.task(TaskKind::Recall, &recall.dossier, summary, due) })
     }
 
     fn task(&self, kind: TaskKind, dossier: &Dossier, what: String, due: Option<Due>) -> Task {
         let first = &dossier.first;
         let bureau = first.stub.submitter;
+        let ending = dossier.is_closed.then(|| dossier.later.first().unwrap_or(first));
 
         Task {
             kind,
             leaf: first.leaf,
             from: self.bureaus.name(bureau),
             bureau,
+            owed_by: dossier.provider_bureau,
             accepted_at: first.stub.accepted_at,
             what,
             topic: Topic::default(),
             due,
             wanted_by: None,
+            end: ending.map(|ending| End { at: ending.stub.accepted_at, is_reply: true }),
+        }
+    }
+}
+
+fn to_provider(selection: ReplySelection) -> ListDossiersRequest {
+    ListDossiersRequest {
+        provider_bureau: selection.bureau.map_or(0, |bureau| bureau.0),
+        ..Default::default()
+    }
+}
+
+/// An application also ends when it is withdrawn, or one of its data sets is.
+fn end_of(application: &Application) -> Option<End> {
+    let last_time = |dossier: &Dossier| dossier.later.last().unwrap_or(&dossier.first).stub.accepted_at;
+    let withdrawn = application.entries.iter().filter(|entry| entry.state() == EntryState::Withdrawn);
+    let lapsed_at = withdrawn.map(|entry| last_time(&entry.dossier)).min();
+    let at = last_time(&application.dossier);
+
+    match application.state {
+        State::Waiting => None,
+        State::Approved(_) | State::Refused => Some(End { at, is_reply: true }),
+        State::Lapsed => lapsed_at.map(|at| End { at, is_reply: false }),
+        State::Withdrawn | State::Closed => {
+            Some(End { at: lapsed_at.map_or(at, |lapsed_at| lapsed_at.min(at)), is_reply: false })
         }
     }
 }

@@ -6,8 +6,9 @@ use chrono::Local;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_reader::RECENT_DAYS;
+use muniment_reader::grant::Risk;
 use muniment_sharing::calendar::YearBasis;
-use muniment_sharing::waiting::{Agenda, GrantChange, Task, TaskKind};
+use muniment_sharing::waiting::{Agenda, GrantAtRisk, GrantChange, Task, TaskKind, TaskState};
 
 use super::gauge;
 use crate::commands::waiting::{self, DeadlineArguments};
@@ -56,11 +57,12 @@ struct Counts {
     tasks: BTreeMap<[&'static str; 2], u64>,
     /// By action.
     changes: BTreeMap<&'static str, u64>,
+    risks: BTreeMap<Risk, u64>,
 }
 
 impl Agenda for Counts {
-    fn add_task(&mut self, task: Task) -> muniment_sharing::Result<()> {
-        *self.tasks.entry([task.kind.name(), task.state(self.now)]).or_default() += 1;
+    fn add_task(&mut self, task: Task, state: TaskState) -> muniment_sharing::Result<()> {
+        *self.tasks.entry([task.kind.name(), state.name()]).or_default() += 1;
         Ok(())
     }
 
@@ -68,11 +70,16 @@ impl Agenda for Counts {
         *self.changes.entry(change.event.action).or_default() += u64::from(change.is_near(self.now));
         Ok(())
     }
+
+    fn add_risk(&mut self, at_risk: GrantAtRisk<'_>) -> muniment_sharing::Result<()> {
+        *self.risks.entry(at_risk.risk).or_default() += 1;
+        Ok(())
+    }
 }
 
 fn exposition(bureau: &str, counts: &Counts, calendars: &BTreeSet<YearBasis>) -> String {
     let tasks = |state: &'static str| {
-        TaskKind::ALL.map(|kind| {
+        TaskKind::OF_DOSSIERS.map(|kind| {
             let count = counts.tasks.get(&[kind.name(), state]).copied().unwrap_or(0);
             (vec![("concerns", bureau), ("kind", kind.name())], count)
         })
@@ -83,6 +90,10 @@ fn exposition(bureau: &str, counts: &Counts, calendars: &BTreeSet<YearBasis>) ->
     });
     let changes_help =
         format!("Changes to held grants that are recorded or take effect within {RECENT_DAYS} days of now.");
+
+    let risks = Risk::ALL.map(|risk| {
+        (vec![("concerns", bureau), ("risk", risk.name())], counts.risks.get(&risk).copied().unwrap_or(0))
+    });
 
     let offset = Local::now().offset().to_string();
     let years = Vec::from_iter(calendars.iter().map(|basis| (basis.year.to_string(), basis.version)));
@@ -98,6 +109,7 @@ fn exposition(bureau: &str, counts: &Counts, calendars: &BTreeSet<YearBasis>) ->
             tasks("overdue"),
         ),
         gauge("muniment_waiting_grant_changes", &changes_help, changes),
+        gauge("muniment_waiting_grants_at_risk", "Held grants that are unusable, or will be soon.", risks),
         gauge("muniment_waiting_calendar_version", "The calendar in use; 0 for Monday to Friday.", calendars),
         last_success(bureau, counts.now),
     ]
@@ -136,11 +148,13 @@ mod tests {
             from: "wuhu".to_owned(),
             accepted_at: UnixMillis(0),
             what: String::new(),
+            owed_by: None,
             wanted_by: None,
+            end: None,
             due: Some(Due { day: NaiveDate::MIN, time: None, calendars: Vec::new() }),
         };
         let mut counts = Counts::default();
-        counts.add_task(task).unwrap();
+        counts.add_task(task, TaskState::Overdue).unwrap();
 
         let page = exposition("hefei", &counts, &BTreeSet::new());
         let counted = Vec::from_iter(page.lines().filter(|line| line.ends_with(" 1")));
