@@ -4,16 +4,15 @@
 
 use std::collections::BTreeSet;
 
-use muniment_synthetic::Random;
+use harness::random::Random;
 use serde_json::{Value, json};
 
 use super::server::Console;
-use super::submit;
 use crate::bureaus::{Bureaus, FOUNDERS};
 use crate::invariants::list;
-use crate::ledger::{json, now_ms};
-use crate::muniment::Ended;
-use crate::samples::record;
+use crate::ledger::json;
+use crate::licences::submit;
+use crate::muniment::{Ended, print_note};
 
 /// A grant's options, what then happens to it, and its state afterwards. `$LEAF` is the grant, `$SET` its own data
 /// set, and `$LAST` the leaf of the step before.
@@ -64,7 +63,7 @@ impl History {
         let wuhu =
             json!({"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_SUPERVISOR"]});
         for code in ["hefei", "bozhou"] {
-            submit(&bureaus, code, &record("bureau_updated", now_ms(), wuhu.clone()));
+            submit(&bureaus, code, json!({"bureau_updated": wuhu}));
         }
 
         let consoles = FOUNDERS.map(|code| Console::start(&bureaus, code));
@@ -254,7 +253,7 @@ fn every_output_has_the_same_state_and_a_grant_is_usable_exactly_when_the_check_
         number("MUNIMENT_SEED").map_or(0..number("MUNIMENT_SEEDS").unwrap_or(1), |seed| seed..seed + 1);
 
     for seed in seeds {
-        println!("MUNIMENT_SEED={seed}");
+        print_note(&format!("MUNIMENT_SEED={seed}"));
         let mut history = History::new(seed);
 
         history.tell_stories();
