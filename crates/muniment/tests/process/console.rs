@@ -4,6 +4,7 @@ mod colleagues;
 mod county;
 mod floods;
 mod person;
+mod present_grants;
 mod server;
 mod sharing;
 mod store;
@@ -25,7 +26,7 @@ use crate::ledger::{json, munimentd, now_ms};
 use crate::samples::{self, DATA_SET, with};
 
 const MANUAL: &str = include_str!("../../../../docs/operate/console.md");
-const READS: [&str; 26] = [
+const READS: [&str; 27] = [
     "context",
     "members",
     "is-old",
@@ -45,6 +46,7 @@ const READS: [&str; 26] = [
     "applications",
     "grants",
     "waiting",
+    "replies",
     "GetBureau",
     "GetCheckpoint",
     "GetMembers",
