@@ -47,6 +47,7 @@ export const FINDING_TEXT = table(
     restsOn: (name: string) => `Rests on records in the name ${name}`,
     latePaperwork: (bureau: string, leaf: number, delay: string) =>
       `Late paperwork by ${bureau}: record ${leaf} came ${delay} after the use`,
+    closingWithheld: "You may not read the case. One member has stated its outcome",
     changed: (leaf: number) => `Changed since the decision, by record ${leaf}`,
     countedWith: (leaf: number) => `Counted with record ${leaf}`,
     moved: "Its time was corrected, so it is counted on another day",
@@ -63,7 +64,7 @@ export const FINDING_TEXT = table(
     inOthersName: "This is a third party’s report: its submitter does not own the name in which it reports.",
     thirdParty: (owner: string) => `The name is ${owner}’s; no finding.`,
     unattributed: "The name belongs to no known bureau, so any bureau could report in it.",
-    rechecked: (flags: string) => `Flags after the correction: ${flags}.`,
+    rechecked: (flags: string) => `Flags as the records stand today: ${flags}.`,
     noFlags: "none",
     remarks: {
       not_rechecked:
@@ -79,6 +80,7 @@ export const FINDING_TEXT = table(
       cleared_by_issuer: "The issuer’s records now clear a flag of the licence, as after a late renewal.",
       covered_by_another_grant: "The cited grant does not cover it, but another between these parties does.",
       covered_by_provider: "It cites no grant, but the provider's report of this access is covered.",
+      decides_nothing: "This closing decides nothing. Its case says why.",
     },
     loading: "Looking for findings and corrections…",
     failed: "Findings and corrections could not be loaded",
@@ -127,6 +129,7 @@ export const FINDING_TEXT = table(
     inRecordOf: (bureau) => `见于${bureau}的记录`,
     restsOn: (name) => `依据以 ${name} 名义提交的记录`,
     latePaperwork: (bureau, leaf, delay) => `${bureau}手续补录：记录 ${leaf} 比使用晚 ${delay}`,
+    closingWithheld: "您无权查看该案件，其结论由一个成员节点告知",
     changed: (leaf) => `决定后有变化，见记录 ${leaf}`,
     countedWith: (leaf) => `与记录 ${leaf} 合并计数`,
     moved: "时间经过更正，已计入另一天",
@@ -142,7 +145,7 @@ export const FINDING_TEXT = table(
     inOthersName: "这是第三方报告：提交单位以不归属于自己的名义作了报告。",
     thirdParty: (owner) => `该名称归属于${owner}；不构成问题。`,
     unattributed: "该名称没有已知的归属单位，任何单位均可以其名义报告。",
-    rechecked: (flags) => `更正后的异常标记：${flags}。`,
+    rechecked: (flags) => `按现有记录复核后的异常标记：${flags}。`,
     noFlags: "无",
     remarks: {
       not_rechecked: "已更正，未复核：您无权查看所引授权，或更正值无法使用。",
@@ -155,6 +158,7 @@ export const FINDING_TEXT = table(
       cleared_by_issuer: "依签发单位现有的记录（如补录的续期），该证照的一项异常标记已不成立。",
       covered_by_another_grant: "所引用的授权不涵盖此次使用，但双方之间的另一项授权涵盖。",
       covered_by_provider: "此记录未引用授权，但提供方对此次访问的报告已有授权涵盖。",
+      decides_nothing: "该结案意见不具认定效力，原因见所属案件。",
     },
     loading: "正在查找问题与更正…",
     failed: "未能加载问题与更正",

@@ -23,6 +23,8 @@ export const FINDINGS_TEXT = table(
     noComparison:
       "A bureau that reports more can have more findings, so these figures do not compare bureaus.",
     uncertain: "Records that you may not read could change these states.",
+    someUncertain: (count: number) =>
+      `${grouped(count)} of these may have been answered or decided in records that you may not read.`,
     byState: "Findings by state",
     uses: "Uses of data and licences",
     otherUses: "Other uses that you may read",
@@ -67,6 +69,7 @@ export const FINDINGS_TEXT = table(
       answered: "Answered findings",
       established: "Established findings",
       cleared: "Cleared findings",
+      unanswered: "Findings that await a reply",
     },
     selected: "Selected findings",
     finding: "Finding",
@@ -104,6 +107,7 @@ export const FINDINGS_TEXT = table(
     statesMean: "“已认定”指经所涉单位承认，或经监督单位认定成立。待处理和已答复的问题只说明记录显示的情况。",
     noComparison: "报告越多的单位，问题也可能越多，因此这些数字不能用来比较各单位。",
     uncertain: "您无权查看的记录可能改变这些状态。",
+    someUncertain: (count) => `其中 ${grouped(count)} 个可能已在您无权查看的记录中得到答复或认定。`,
     byState: "各状态的问题",
     uses: "数据和证照的使用",
     otherUses: "您可查看的其他使用",
@@ -141,6 +145,7 @@ export const FINDINGS_TEXT = table(
     downloadStates: "导出状态统计 CSV",
     none: "此期间没有。",
     lists: {
+ unanswered: "待答复的问题",
       open: "待处理的问题",
       answered: "已答复的问题",
       established: "已认定的问题",

@@ -4,6 +4,8 @@ import { counted, grouped, table } from "./table";
 
 type Named = readonly [name: string, meaning: string];
 
+type Composition = Readonly<Record<"exchanges" | "served" | "not_served" | "between_others", number>>;
+
 export const REPORT_TEXT = table(
   {
     title: (month: string) => `Report for ${month}`,
@@ -15,6 +17,9 @@ export const REPORT_TEXT = table(
     findings: "Findings and misuse",
     dataSets: "Most used data sets",
     agreement: "Do both sides’ reports agree?",
+    composition: ({ exchanges, served, not_served, between_others }: Composition) =>
+      `${counted(exchanges, "exchange")} in all: ${grouped(served)} served, ${grouped(not_served)} refused or failed` +
+      (between_others > 0 ? `, and ${grouped(between_others)} between others.` : "."),
     details: "Details",
     served: "Served",
     notServed: "Refused or failed",
@@ -63,6 +68,9 @@ export const REPORT_TEXT = table(
     findings: "问题与违规",
     dataSets: "使用最多的数据集",
     agreement: "双方报告是否一致",
+    composition: ({ exchanges, served, not_served, between_others }) =>
+      `共 ${grouped(exchanges)} 次交换：已提供 ${grouped(served)} 次，被拒绝或失败 ${grouped(not_served)} 次` +
+      (between_others > 0 ? `，其他机构之间 ${grouped(between_others)} 次。` : "。"),
     details: "明细",
     served: "已提供",
     notServed: "被拒绝或失败",

@@ -141,7 +141,7 @@ export const WRITE_TEXT = table(
       case_closed: "The case was closed in record {leaves}. The supervisor decided without this reply.",
       case_answered: "The accused has answered, in records {leaves}. Read them before you decide.",
       left_out: "Records {leaves} were answered or corrected since they were shown, and are left out.",
-      own_party: "Your bureau is a party to these records, so its closing will decide nothing.",
+      own_party: "Your bureau is a party to these records, so its closing will decide nothing for them: {leaves}.",
       retracts: "This closing retracts the earlier upheld cases {leaves}.",
       corrected:
         "The other bureau has corrected records {leaves}. Your reply answers the corrected values: read them first.",
@@ -269,7 +269,7 @@ export const WRITE_TEXT = table(
       case_closed: "该案件已在记录 {leaves} 中结案，监督单位作出结论时未见到本次答复。",
       case_answered: "被调查单位已在记录 {leaves} 中作出答复，请先阅读再作结论。",
       left_out: "记录 {leaves} 在页面显示之后已被答复或更正，本次不予处理。",
-      own_party: "本单位是有关记录的当事方，因此结案意见不具认定效力。",
+      own_party: "本单位是记录 {leaves} 的当事方，结案意见对这些记录不具认定效力。",
       retracts: "本次结案将撤回此前认定成立的案件 {leaves}。",
       corrected: "对方单位已更正记录 {leaves}。本次答复针对更正后的内容，请先阅读。",
       uncovered: "对记录 {leaves} 的认定不包含被调查单位的部分更正，因为这些更正提交较晚或数量过多。",

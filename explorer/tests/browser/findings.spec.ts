@@ -26,7 +26,7 @@ test("the report counts each state, and each count leads to its records", async 
   await expect(listed(card(page, "Cleared findings"))).toHaveCount(total("corrected"));
   await listed(card(page, "Cleared findings")).getByRole("link").first().click();
   await expect(card(page, "Findings and corrections")).toContainText(
-    /Cleared: corrected.*Flags after the correction/,
+    /Cleared: corrected.*Flags as the records stand today/,
   );
 
   const [pair] = uses.filter(({ answered }) => answered > 0);

@@ -24,7 +24,9 @@ async function asInProvince(page: Page): Promise<void> {
         data_sets: [{ name: `dataset:set-${at}`, ...volume }],
       };
     });
-    await route.fulfill({ json: { ...report, traffic: { ...report.traffic, pairs } } });
+    const data_sets = pairs.flatMap((pair) => pair.data_sets);
+    const overview = { ...report.traffic.overview, pairs, data_sets };
+    await route.fulfill({ json: { ...report, traffic: { ...report.traffic, overview } } });
   });
 }
 

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use muniment_core::checkpoint::Checkpoint;
-use muniment_core::follow_up::{Dismissal, FindingType};
+use muniment_core::follow_up::{FindingType, ToldClosing};
 use muniment_core::receipt::Receipt;
 use muniment_core::verify::{Failure, Outcome, Proven, Step};
 use muniment_core::{BureauNumber, LeafIndex, Reason, RequestId, TreeSize};
@@ -68,15 +68,15 @@ impl Client {
         Ok(record)
     }
 
-    /// One member's word on what a closing dismisses among the records that the caller may read. It is not signed.
+    /// One member's word on what a closing decides, as far as the caller may know. It is not signed.
     ///
     /// # Errors
     /// [`Error`]; NOT_FOUND if there is no such leaf.
-    pub async fn dismissal(
+    pub async fn told_closing(
         &self,
         closing: LeafIndex,
         freshness: Freshness,
-    ) -> Result<Option<Dismissal>, Error> {
+    ) -> Result<Option<ToldClosing>, Error> {
         const CALL: &str = "GetRecord";
         let request = v1::GetRecordRequest {
             name: Some(wire_name(RecordName::Leaf(closing))),
@@ -90,11 +90,7 @@ impl Client {
         let Reply { response, member } = reply.await?;
         self.header(CALL, &member.address, response.header)?;
 
-        Ok(response.dismissal.and_then(|told| {
-            let kind = FindingType::ALL.into_iter().find(|kind| kind.name() == told.finding_type)?;
-            let leaves = told.leaves.into_iter().map(LeafIndex).collect();
-            Some(Dismissal { bureau: BureauNumber(told.bureau), kind, leaves })
-        }))
+        Ok(told_closing(response))
     }
 
     /// Proves the records of a page, which ascend by leaf. Those under the page's own checkpoint are proven
@@ -485,6 +481,26 @@ fn check_name(name: RecordName, record: &LedgerRecord) -> Result<(), EvidenceErr
         }
     };
     if matches { Ok(()) } else { Err(EvidenceError::OtherRecord { leaf: record.leaf, what }) }
+}
+
+fn told_closing(response: v1::GetRecordResponse) -> Option<ToldClosing> {
+    use muniment_core::v1::Result::{Dismissed, PartlyUpheld, Upheld};
+
+    let (outcome, told) = match (response.dismissal, response.upholding) {
+        (Some(v1::Dismissal { bureau, finding_type, leaves }), _) => {
+            (Dismissed, v1::Upholding { bureau, finding_type, leaves, ..v1::Upholding::default() })
+        }
+        (None, Some(told)) => (if told.partly { PartlyUpheld } else { Upheld }, told),
+        (None, None) => return None,
+    };
+
+    Some(ToldClosing {
+        bureau: BureauNumber(told.bureau),
+        kind: FindingType::ALL.into_iter().find(|kind| kind.name() == told.finding_type)?,
+        outcome,
+        leaves: told.leaves.into_iter().map(LeafIndex).collect(),
+        corrections: told.corrections.into_iter().map(LeafIndex).collect(),
+    })
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryStreamExt as _};
 use muniment_client::{Answer, Class, Client, LedgerRecord, ListOptions, QueryError, QueryOptions};
-use muniment_core::follow_up::Dismissal;
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, RulesVersion, UnixMillis};
 use muniment_proto::header::Freshness;
@@ -105,8 +105,8 @@ impl Source for Ledger<'_> {
         .boxed()
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<Dismissal>>> {
-        async move { Ok(self.client.dismissal(closing, self.freshness).await?) }.boxed()
+    fn told_closing(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<ToldClosing>>> {
+        async move { Ok(self.client.told_closing(closing, self.freshness).await?) }.boxed()
     }
 
     fn directory(&self) -> BoxFuture<'_, Result<Directory>> {

@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 
 use futures::future::BoxFuture;
 use muniment_client::LedgerRecord;
-use muniment_core::follow_up::Dismissal;
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::roster::Roster;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
@@ -44,8 +44,8 @@ pub trait Source: Sync {
     /// One member's word on the flags that a use would get today. `None` if it declines to say.
     fn check(&self, request: CheckAccessRequest) -> BoxFuture<'_, Result<Option<CheckAccessResponse>>>;
 
-    /// One member's word on what a withheld closing dismisses.
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<Dismissal>>>;
+    /// One member's word on what a withheld closing decides.
+    fn told_closing(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<ToldClosing>>>;
 
     /// What the names follow from.
     fn directory(&self) -> BoxFuture<'_, Result<Directory>>;

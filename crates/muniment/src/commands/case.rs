@@ -139,6 +139,7 @@ pub(crate) async fn run(
                 .closing(LeafIndex(case), (outcome, text.clone()), corrections_until.map(LeafIndex))
                 .await?;
             write(client, &follow_up::prepare(client, record, "--text", &text)?, output).await?;
+            note_void(&evaluator.case(LeafIndex(case))?.effect.void_for)?;
             for leaf in uncovered {
                 console::note(format_args!(
                     "leaf {leaf} is upheld without some corrections: they came later, or are too many"
@@ -184,8 +185,8 @@ async fn list(connection: &Connection, client: &Client, arguments: &ListArgument
     if all.has_withheld {
         console::note(format_args!("only the cases that you may read, {extent}"))?;
         console::note(
-            "other cases are withheld, and a supervisor may have decided about uses of your data: ask the bureau \
-             concerned, an auditor or a supervisor",
+            "other cases are withheld, and a supervisor may have decided about uses of your data: see `muniment \
+             finding list --of-our-data`",
         )?;
     } else {
         console::note(extent)?;
@@ -231,7 +232,7 @@ async fn open(
     }
 
     let ground = CaseGround { bureau: evaluator.bureaus.find(&against)?, kind, answer_by, text };
-    let (mut record, is_party) =
+    let (mut record, void_for) =
         evaluator.opening(&ground, &leaves.into_iter().map(LeafIndex).collect()).await?;
     if confidential {
         record.visibility = Visibility::Hidden.into();
@@ -239,8 +240,15 @@ async fn open(
     }
 
     write(client, &follow_up::prepare(client, record, "--ground", &ground.text)?, output).await?;
-    if is_party {
-        console::note("your bureau is a party to these records, so its closing will change no finding")?;
+    note_void(&void_for)
+}
+
+fn note_void(leaves: &[LeafIndex]) -> anyhow::Result<()> {
+    if !leaves.is_empty() {
+        let leaves = Vec::from_iter(leaves.iter().map(LeafIndex::to_string)).join(" ");
+        console::note(format_args!(
+            "your bureau is a party to these records, so its closing changes no finding in them: {leaves}"
+        ))?;
     }
     Ok(())
 }

@@ -10,10 +10,10 @@ use bytes::Bytes;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_core::v1::{Period, Question, Side};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
-use muniment_findings::Evaluator;
 use muniment_findings::json::{CaseJson, ReconciliationJson, ViewJson};
 use muniment_findings::reports::{Cases, Listed, ReviewOptions, Selection, Shown, TERMINALS};
 use muniment_findings::search::corrected_since;
+use muniment_findings::{Evaluator, FindingType, Reason};
 use muniment_findings_cache::WithStore;
 use muniment_io::{UsageError, now};
 use muniment_reader::search::BureauNames;
@@ -44,6 +44,11 @@ struct Request {
     bureau: Option<u32>,
     claimant: Option<u32>,
     data_of: Option<u32>,
+    late_by: Option<u32>,
+    types: Vec<String>,
+    states: Vec<muniment_findings::State>,
+    reason: Option<Reason>,
+    unanswered: bool,
     side: String,
     listed: Option<usize>,
     leaves: Vec<u64>,
@@ -63,6 +68,29 @@ impl Request {
 
     fn period(&self) -> Result<Range<UnixMillis>, UsageError> {
         period([self.since_ms.unwrap_or(0), self.until_ms.unwrap_or(u64::MAX)])
+    }
+
+    /// The findings that a count on a page stands for.
+    fn selection(&self) -> Result<Selection, UsageError> {
+        let finding_type = |name: &String| {
+            FindingType::ALL
+                .into_iter()
+                .find(|kind| kind.name() == name)
+                .ok_or_else(|| invalid("unknown type"))
+        };
+
+        Ok(Selection {
+            bureau: self.bureau.map(BureauNumber),
+            claimant: self.claimant.map(BureauNumber),
+            data_of: self.data_of.map(BureauNumber),
+            late_by: self.late_by.map(BureauNumber),
+            types: self.types.iter().map(finding_type).collect::<Result<_, _>>()?,
+            states: self.states.clone(),
+            reason: self.reason,
+            once: true,
+            unanswered: self.unanswered,
+            ..Selection::default()
+        })
     }
 
     fn count(&self) -> usize {
@@ -106,15 +134,10 @@ pub(crate) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Res
     respond(&source.effectiveness(periods, TERMINALS).await?.to_json())
 }
 
-/// A period's totals, with some findings of each sort.
+/// A period's totals, with some of the selected findings of each sort.
 pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, _) = Request::parse(&api, &body)?;
-    let selection = Selection {
-        bureau: request.bureau.map(BureauNumber),
-        claimant: request.claimant.map(BureauNumber),
-        data_of: request.data_of.map(BureauNumber),
-        ..Selection::default()
-    };
+    let selection = request.selection()?;
 
     let source = api.for_reading(request.unproven).await?;
     respond(&source.findings(&request.period()?, &selection, request.count()).await?)
@@ -128,11 +151,10 @@ pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, F
     }
 
     let period = request.period()?;
-    let selection = Selection {
-        inbox_of: request.bureau.map(BureauNumber),
-        data_of: request.data_of.map(BureauNumber),
-        ..Selection::default()
-    };
+    let selected = request.selection()?;
+    // What has returned to a supervisor awaits the reply of another bureau.
+    let bureau = selected.bureau.filter(|_| selected.unanswered);
+    let selection = Selection { inbox_of: selected.bureau, bureau, ..selected };
 
     let source = api.for_reading(request.unproven).await?;
     let shown = Shown::Latest(request.count());

@@ -1,6 +1,6 @@
 //! Lists the cases, and checks a supervisor's records before they are written.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::CaseGround;
@@ -57,8 +57,8 @@ impl Evaluator<'_> {
         awaiting.collect()
     }
 
-    /// The cases that the caller may read, oldest first. Only [`Self::judged_cases`] knows whether a
-    /// supervisor is a party.
+    /// The cases that the caller may read, oldest first. Only [`Self::judged_cases`] knows what their
+    /// closings decide.
     pub fn cases(&self) -> impl Iterator<Item = &Case> {
         self.context.follow_up.cases.values()
     }
@@ -75,17 +75,18 @@ impl Evaluator<'_> {
     /// If the caller can read none there.
     pub fn case(&self, leaf: LeafIndex) -> Result<&Case, Refusal> {
         let what = || format!("leaf {leaf} is no case that you may read: see `muniment case list`");
-        self.context
-            .follow_up
-            .cases
-            .get(&leaf)
+        let judged = self.context.judged_cases.get(&leaf);
+        judged
+            .or_else(|| self.context.follow_up.cases.get(&leaf))
             .ok_or_else(|| Refusal::new(RefusalCode::NoCase, &[leaf], what()))
     }
 
-    /// The upheld cases whose closings a case's closing replaces, as far as their records are the same.
+    /// The upheld cases that a case's closing would replace for some record. Call [`Self::closing`] first.
     pub fn reviewed_by(&self, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
         let review = self.case(leaf).ok();
-        self.cases()
+        self.context
+            .judged_cases
+            .values()
             .filter(move |case| review.is_some_and(|review| review.reviews(case)))
             .map(|case| case.leaf)
     }
@@ -96,22 +97,42 @@ impl Evaluator<'_> {
         replies.iter().filter(move |reply| reply.bureau == bureau.0).map(|reply| reply.leaf)
     }
 
-    /// Some cases. A closing is in doubt if its supervisor is a party to any of the records.
+    /// The present state of some cases, oldest first. The evaluator must cover the time since their first record.
     pub async fn judged_cases(&mut self, is_wanted: impl Fn(&Case) -> bool) -> Result<Vec<Case>> {
-        let cases: Vec<Case> = self.cases().filter(|case| is_wanted(case)).cloned().collect();
-        let closed =
-            cases.iter().filter(|case| case.closing.is_some()).flat_map(|case| case.leaves.iter().copied());
-        let records = self.get_all(closed.collect::<Vec<_>>()).await?;
-        self.read_cited(&records).await?;
+        let wanted: Vec<LeafIndex> =
+            self.cases().filter(|case| is_wanted(case)).map(|case| case.leaf).collect();
+        Box::pin(self.link_leaves(self.records_to_judge(&wanted))).await?;
 
-        let record = |leaf: &LeafIndex| {
-            records.binary_search_by_key(leaf, |found| found.leaf).ok().map(|at| &records[at])
-        };
-        let judge = |case: Case| {
-            let records: Vec<&LedgerRecord> = case.leaves.iter().filter_map(record).collect();
-            records.into_iter().fold(case, |case, found| self.context.judged_case(case, found))
-        };
-        Ok(cases.into_iter().map(judge).collect())
+        let records = self.get_all(self.records_to_judge(&wanted)).await?;
+        self.read_cited(&records).await?;
+        let records: BTreeMap<_, _> = records.into_iter().map(|found| (found.leaf, found)).collect();
+
+        let judge = |leaf| self.context.judged_case(&self.context.follow_up.cases[leaf], &records);
+        let judged: Vec<Case> = wanted.iter().map(judge).collect();
+
+        self.context.judged_cases.extend(judged.iter().map(|case| (case.leaf, case.clone())));
+        Ok(judged)
+    }
+
+    /// A private case decides nothing, and so needs none.
+    fn records_to_judge(&self, cases: &[LeafIndex]) -> BTreeSet<LeafIndex> {
+        let cases = cases.iter().map(|leaf| &self.context.follow_up.cases[leaf]);
+        cases.filter(|case| case.ground.is_some()).flat_map(|case| case.about.iter().copied()).collect()
+    }
+
+    /// Judges the cases that some views need. Their other records can be older than all that this evaluator covers.
+    pub(crate) async fn read_cases(&mut self, mut wanted: BTreeSet<LeafIndex>) -> Result<()> {
+        wanted.retain(|leaf| !self.context.judged_cases.contains_key(leaf));
+
+        let openings = self.get_all(wanted.clone()).await?;
+        let Some(first) = openings.iter().map(first_named).min() else { return Ok(()) };
+        let since = self.source.get(first).await?.stub.accepted_at;
+
+        let mut wider = Box::pin(Evaluator::of_submitter(self.source, since, self.citizens_bureau())).await?;
+        Box::pin(wider.judged_cases(|case| wanted.contains(&case.leaf))).await?;
+
+        self.context.judged_cases.append(&mut wider.context.judged_cases);
+        Ok(())
     }
 
     /// The findings in a case's records that concern the accused.
@@ -122,7 +143,7 @@ impl Evaluator<'_> {
         Ok(found.into_iter().map(|entry| entry.finding).collect())
     }
 
-    /// The record that opens a case, and whether its closing would decide nothing, because the caller is a party.
+    /// The record that opens a case, and the records to which the caller is a party. A closing decides nothing for those.
     ///
     /// # Errors
     /// If there are too many leaves, one does not concern the accused, the deadline is too far, or a call
@@ -131,7 +152,7 @@ impl Evaluator<'_> {
         &mut self,
         ground: &CaseGround,
         leaves: &BTreeSet<LeafIndex>,
-    ) -> Result<(Record, bool), RequestError> {
+    ) -> Result<(Record, Vec<LeafIndex>), RequestError> {
         if leaves.len() > REPEATED_MAX {
             let what = format!("a case has at most {REPEATED_MAX} records: open several");
             return Err(Refusal::new(RefusalCode::TooManyRecords, &[], what).into());
@@ -160,13 +181,16 @@ impl Evaluator<'_> {
         }
 
         let caller = self.source.caller().map_or(0, |caller| caller.0);
-        let is_party = caller == accused || records.iter().any(|found| self.context.is_party(caller, found));
+        let own = records.iter().filter(|found| self.context.is_own_dispute(caller, accused, found));
+        let void_for = own.map(|found| found.leaf).collect();
+
         let body = Some(ground.about(records.iter().map(|found| found.leaf.0).collect()));
-        Ok((Record { body, ..Record::default() }, is_party))
+        Ok((Record { body, ..Record::default() }, void_for))
     }
 
     /// The record that closes a case. If it upholds the case, it covers the corrections up to `seen`. Also
-    /// returns the accused's records that it upholds without all of their corrections.
+    /// returns the accused's records that it upholds without all of their corrections. [`Self::case`] then has the
+    /// records for which it decides nothing.
     ///
     /// # Errors
     /// If the case is unknown or closed, there are later corrections, or a call fails.
@@ -176,6 +200,9 @@ impl Evaluator<'_> {
         (outcome, finding): (v1::Result, String),
         seen: Option<LeafIndex>,
     ) -> Result<(Record, Vec<LeafIndex>), RequestError> {
+        let about = self.case(leaf)?.about.clone();
+        Box::pin(self.judged_cases(|case| case.leaf == leaf || !case.about.is_disjoint(&about))).await?;
+
         let case = self.case(leaf)?;
         if let Some(closing) = case.closing_in_words() {
             let what = format!("case {leaf} is closed already, {closing}. To decide again, open a new one");
@@ -238,4 +265,13 @@ impl Evaluator<'_> {
         }
         Ok((covered, uncovered))
     }
+}
+
+/// The first record that a case names, or else the case itself.
+fn first_named(opening: &LedgerRecord) -> LeafIndex {
+    let Some(Body::CaseOpened(opened)) = opening.record.as_ref().and_then(|record| record.body.as_ref())
+    else {
+        return opening.leaf;
+    };
+    opened.leaves.iter().copied().min().map_or(opening.leaf, LeafIndex)
 }

@@ -116,7 +116,8 @@ impl Usage {
         uses.sort_by_key(|used| used.current.from_ms);
 
         let may_be_decided = |used: &Use| {
-            evaluator.context.follow_up.last_withheld_closing > Some(used.record.leaf)
+            let provider = evaluator.context.stated_provider(&used.record);
+            evaluator.context.follow_up.may_have_untold_closing(used.record.leaf, provider)
                 || used.view.findings.iter().any(Finding::is_uncertain)
         };
         let may_lack_decisions = uses.iter().any(may_be_decided);

@@ -10,10 +10,12 @@
 //! | Has the grantor covered that, perhaps afterwards? | `cover` |
 //! | What did any version show, and does the latest still? | `judge` |
 //! | Has a person decided, and have the records changed since? | `decided` |
+//! | For which records does a case's closing count? | `closings` |
 //! | Can the bureau concerned read it? | `readers` |
 //! | Has that bureau answered? | `answered` |
 
 mod answered;
+mod closings;
 mod counting;
 mod cover;
 mod decided;
@@ -34,11 +36,12 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_reader::corrections::{Correction, with_corrections};
 use muniment_reader::{Corrections, Owners};
 
+pub(crate) use self::closings::closed_case;
 pub(crate) use self::counting::Counting;
 use self::judge::Judge;
 pub(crate) use self::needs::Needs;
 use self::parallel::RowTotals;
-use crate::follow_up::FollowUp;
+use crate::follow_up::{Case, FollowUp};
 use crate::grants::Grants;
 use crate::licences::Licences;
 use crate::recount::Recount;
@@ -52,6 +55,8 @@ pub struct Context {
     pub(crate) corrections: Corrections,
     /// The replies and cases.
     pub follow_up: FollowUp,
+    /// The cases whose records have all been read.
+    pub(crate) judged_cases: BTreeMap<LeafIndex, Case>,
     pub(crate) grants: Grants,
     pub(crate) licences: Licences,
     /// By grant. One that could not be recounted is missing.
@@ -73,6 +78,7 @@ impl Context {
             owners,
             corrections,
             follow_up,
+            judged_cases: BTreeMap::new(),
             grants: Grants::default(),
             licences: Licences::default(),
             recounts: BTreeMap::new(),

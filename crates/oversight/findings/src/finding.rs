@@ -4,7 +4,7 @@ pub(crate) mod json;
 mod state;
 mod words;
 
-use muniment_core::{LeafIndex, UnixMillis};
+use muniment_core::{LeafIndex, UnixMillis, v1};
 use muniment_reader::statement::Statement;
 
 pub use self::state::{Reason, State};
@@ -89,7 +89,7 @@ pub struct Finding {
     /// The latest valid closing of a case about it.
     #[prost(message, optional, tag = "22")]
     pub closing: Option<Decided>,
-    /// The case of that closing, or else the latest case about it.
+    /// The latest case about it that is still to be decided; or else the case of that closing; or else the latest.
     #[prost(message, optional, tag = "23")]
     pub case: Option<CaseMark>,
     /// The leaf of the first decision about it.
@@ -105,6 +105,9 @@ pub struct Finding {
     #[prost(bool, tag = "29")]
     pub(crate) is_outdated: bool,
 
+    /// Whether its closing is withheld, and known from one member's word.
+    #[prost(bool, tag = "32")]
+    pub is_closing_withheld: bool,
     /// Whether it awaits a reply, and a later record that is withheld may be one.
     #[prost(bool, tag = "26")]
     pub is_reply_withheld: bool,
@@ -138,6 +141,17 @@ pub enum Ruling {
     PartlyUpheld = 2,
     /// A supervisor dismissed it.
     Dismissed = 3,
+}
+
+impl Ruling {
+    pub(crate) const fn of_outcome(outcome: v1::Result) -> Option<Self> {
+        match outcome {
+            v1::Result::Upheld => Some(Self::Upheld),
+            v1::Result::PartlyUpheld => Some(Self::PartlyUpheld),
+            v1::Result::Dismissed => Some(Self::Dismissed),
+            v1::Result::Unspecified => None,
+        }
+    }
 }
 
 /// An acceptance or a closing, as it applies to one finding.
@@ -292,9 +306,17 @@ impl Finding {
         self.decided_values.as_ref().map_or(current, Values::statement)
     }
 
-    /// Notes the latest of its record's cases that is about it, unless it has one.
+    /// Chooses its [case](Self::case) among those of its record.
     pub(crate) fn mark_case(&mut self, cases: &[CaseMark]) {
-        let latest = cases.iter().rfind(|case| case.kind == self.kind && case.bureau == self.bureau);
-        self.case = self.case.or(latest.copied());
+        let mut about_it =
+            cases.iter().copied().filter(|case| case.kind == self.kind && case.bureau == self.bureau);
+        let pending = about_it.clone().rfind(|case| case.is_pending());
+
+        self.case = pending.or(self.case).or(about_it.next_back());
+    }
+
+    /// The case about it that is still to be decided.
+    pub(crate) fn pending_case(&self) -> Option<CaseMark> {
+        self.case.filter(|case| case.is_pending())
     }
 }

@@ -5,9 +5,10 @@
 
 pub(crate) mod case;
 mod decision;
-mod dismissals;
+mod effect;
 pub(crate) mod reply;
 mod retries;
+mod told;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,13 +16,14 @@ use std::sync::Arc;
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, UnixMillis};
+use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, Stub, UnixMillis};
 use muniment_reader::Supervisors;
 
 pub use self::case::{Case, CaseMark, CaseState, Closing, Doubt};
 pub(crate) use self::decision::{DecidedBy, Decision};
-use self::dismissals::Dismissed;
+pub use self::effect::Effect;
 pub use self::reply::{Replied, Reply};
+use self::told::Told;
 use crate::finding::Finding;
 
 /// The kinds that [`FollowUp::add`] needs.
@@ -45,13 +47,29 @@ pub struct FollowUp {
     last_withheld: BTreeMap<u32, LeafIndex>,
     /// The last case that is withheld, although it is not confidential.
     pub(crate) last_withheld_case: Option<LeafIndex>,
+    /// The last such case whose rules version does not let a provider learn its outcome.
+    last_untold_case: Option<LeafIndex>,
     /// The last closing that is withheld, although the accused can read it.
     pub(crate) last_withheld_closing: Option<LeafIndex>,
     /// All such closings by a bureau in the role of a supervisor.
     withheld_closings: BTreeMap<LeafIndex, Stub>,
-    /// What those dismiss, by each leaf that they are about.
-    dismissals: BTreeMap<LeafIndex, Vec<Dismissed>>,
+    /// What those decide, by each leaf that they are about.
+    told: BTreeMap<LeafIndex, Vec<Told>>,
     caller: Option<BureauNumber>,
+}
+
+/// What decides which replies are about a finding, and whether the caller learns of its closings.
+pub(crate) struct Origin {
+    /// Its record's last correction that the bureau can read, or the record itself. A reply says nothing about what
+    /// another bureau has changed since.
+    pub(crate) changed_by: LeafIndex,
+    pub(crate) changed_at: UnixMillis,
+    /// The last record of the bureau itself that may have caused it.
+    pub(crate) caused_by: LeafIndex,
+    /// The time before which it cannot have been a finding.
+    pub(crate) due_at: UnixMillis,
+    /// The bureau that owns the provider which its record first stated.
+    pub(crate) provider: Option<u32>,
 }
 
 impl FollowUp {
@@ -66,6 +84,10 @@ impl FollowUp {
         }
         if found.is_withheld() && found.stub.kind == Kind::CaseOpened.number() && !found.stub.confidential {
             self.last_withheld_case = Some(found.leaf);
+
+            if found.stub.rules < RulesVersion::TOLD_OUTCOMES {
+                self.last_untold_case = Some(found.leaf);
+            }
         }
         if found.is_withheld() && found.stub.kind == Kind::CaseClosed.number() && !found.stub.confidential {
             self.last_withheld_closing = Some(found.leaf);
@@ -125,28 +147,42 @@ impl FollowUp {
         self.replies.get(&leaf).map_or(&[], Vec::as_slice)
     }
 
-    /// The first reply for all after a leaf and a time that includes `leaf`. A later one finds it answered.
-    pub(crate) fn for_all(
-        &self,
-        key: (u32, u32, FindingType),
-        leaf: LeafIndex,
-        (since, since_at): (LeafIndex, UnixMillis),
-    ) -> Option<&Arc<Reply>> {
-        let all = self.for_all.get(&key)?;
-        all[all.partition_point(|reply| reply.leaf <= since)..]
+    /// The replies for all that are of a finding's type and bureau, and name its record or a later one. Oldest first.
+    fn for_all(&self, finding: &Finding) -> impl Iterator<Item = &Arc<Reply>> + use<'_> {
+        let key = finding.bureau.map(|bureau| (finding.submitter, bureau, finding.kind()));
+        let all = key.and_then(|key| self.for_all.get(&key)).map_or(&[][..], Vec::as_slice);
+
+        let leaf = LeafIndex(finding.leaf);
+        all[all.partition_point(|reply| reply.leaf <= leaf)..]
             .iter()
-            .find(|reply| leaf <= reply.target && reply.written_at >= since_at)
+            .filter(move |reply| leaf <= reply.target)
+    }
+
+    /// The reply that counts for a finding, if that is a reply for all.
+    pub(crate) fn answered_for_all(&self, finding: &Finding) -> Option<&Arc<Reply>> {
+        let counted = finding.reply.as_ref()?.leaf;
+        self.for_all(finding).find(|reply| reply.leaf.0 == counted)
+    }
+
+    /// Whether a reply for all may be about a leaf.
+    pub(crate) fn may_be_answered_for_all(&self, leaf: LeafIndex, submitter: u32) -> bool {
+        let mut for_all = self.for_all.iter().filter(|(key, _)| key.0 == submitter).flat_map(|(_, all)| all);
+        for_all.any(|reply| leaf <= reply.target)
     }
 
     /// Whether any reply or case may be about a leaf.
     pub(crate) fn may_be_about(&self, leaf: LeafIndex, submitter: u32) -> bool {
-        let mut for_all = self.for_all.iter().filter(|(key, _)| key.0 == submitter).flat_map(|(_, all)| all);
-        self.names(leaf) || self.cases.contains_key(&leaf) || for_all.any(|reply| leaf <= reply.target)
+        self.names(leaf) || self.cases.contains_key(&leaf) || self.may_be_answered_for_all(leaf, submitter)
     }
 
     /// The cases about a leaf, oldest first.
     pub(crate) fn cases_about(&self, leaf: LeafIndex) -> impl DoubleEndedIterator<Item = &Case> {
         self.cases_about.get(&leaf).into_iter().flatten().map(|case| &self.cases[case])
+    }
+
+    /// Whether a leaf has a case that the caller may read, or a closing of which it is told.
+    pub(crate) fn has_case(&self, leaf: LeafIndex) -> bool {
+        self.cases_about.contains_key(&leaf) || self.told.contains_key(&leaf)
     }
 
     /// The leaves that were accepted, or are in a case that was closed, at or after a time.
@@ -161,43 +197,53 @@ impl FollowUp {
     pub(crate) fn closed_since(&self, since: UnixMillis) -> impl Iterator<Item = LeafIndex> {
         let is_new = move |closing: &Closing| closing.accepted_at >= since;
         let closed = self.cases.values().filter(move |case| case.closing.as_ref().is_some_and(is_new));
-        let dismissed =
-            self.dismissals.iter().filter(move |(_, all)| all.iter().any(|one| one.accepted_at >= since));
+        let told = self.told.iter().filter(move |(_, all)| all.iter().any(|one| one.accepted_at >= since));
 
-        closed.flat_map(|case| case.about.iter().copied()).chain(dismissed.map(|(leaf, _)| *leaf))
+        closed.flat_map(|case| case.about.iter().copied()).chain(told.map(|(leaf, _)| *leaf))
     }
 
-    /// Gives a finding its explanation or denial. `changed` is its record's last correction that the bureau can
-    /// read, or the record itself: a reply says nothing about what another bureau has changed since.
-    pub(crate) fn answer(&self, finding: &mut Finding, changed: LeafIndex, changed_at: UnixMillis) {
+    /// Gives a finding its explanation or denial, and notes what may be withheld.
+    pub(crate) fn answer(&self, finding: &mut Finding, origin: &Origin) {
         let Some(bureau) = finding.bureau else { return };
         let leaf = LeafIndex(finding.leaf);
         let kind = finding.kind();
 
-        let is_changed_by_other = !finding.is_in_own_record() && changed != leaf;
-        let since = if is_changed_by_other { changed } else { leaf };
+        let is_changed_by_other = !finding.is_in_own_record() && origin.changed_by != leaf;
+        let since = if is_changed_by_other { origin.changed_by } else { leaf };
         // A correction can also arrive between the writing of a reply and its acceptance.
-        let since_at = if is_changed_by_other { changed_at } else { UnixMillis(0) };
+        let since_at = if is_changed_by_other { origin.changed_at } else { UnixMillis(0) };
         // Also a correction that changes no value asks for a new reply, and must reach the bureau.
         finding.accepted_ms = finding.accepted_ms.max(since_at.0);
 
+        let is_current = |reply: &Reply| reply.leaf > since && reply.written_at >= since_at;
         let naming = self.replies_to(leaf).iter().rfind(|reply| {
-            let is_current = reply.leaf > since && reply.written_at >= since_at;
-            is_current && reply.is_about(bureau, kind) && reply.note.answer != Answer::Accept
+            is_current(reply) && reply.is_about(bureau, kind) && reply.note.answer != Answer::Accept
         });
-        let arose = finding.other_leaf.map_or(since, |other_half| since.max(LeafIndex(other_half)));
-        // A reply for all answers only what awaits a reply.
-        let arose =
-            finding.acceptance.as_ref().map_or(Some(arose), |accepted| accepted.changed_by.map(LeafIndex));
-        let for_all = || self.for_all((finding.submitter, bureau, kind), leaf, (arose?.max(since), since_at));
+        // A later reply for all finds it answered.
+        let for_all =
+            || self.for_all(finding).find(|reply| is_current(reply) && awaited(finding, origin, reply));
         finding.reply = naming.or_else(for_all).map(|reply| reply.replied());
 
         let may_have_replied = self.last_withheld.get(&bureau).is_some_and(|last| *last > since);
         finding.is_reply_withheld = finding.awaits_reply() && may_have_replied;
 
         let reads_its_cases = self.caller == Some(BureauNumber(bureau));
-        let may_be_closed = self.last_withheld_closing > Some(leaf);
-        let may_have_answered_case = may_have_replied && self.last_withheld_case > Some(leaf);
+        let may_be_closed = self.may_have_untold_closing(leaf, origin.provider);
+        let may_have_answered_case =
+            may_have_replied && self.last_withheld_case > Some(leaf) && !finding.is_settled_by_closing();
         finding.is_state_uncertain |= !reads_its_cases && (may_be_closed || may_have_answered_case);
     }
+}
+
+/// Whether a finding awaited a reply when a reply for all was written. That answers no others.
+fn awaited(finding: &Finding, origin: &Origin, reply: &Reply) -> bool {
+    let had_arisen = reply.leaf > origin.caused_by
+        && reply.accepted_at.0 >= finding.noticed_ms
+        && reply.written_at >= origin.due_at;
+
+    let was_unanswered = match &finding.acceptance {
+        Some(accepted) => accepted.changed_by.is_some_and(|changed_by| changed_by < reply.leaf.0),
+        None => true,
+    };
+    had_arisen && was_unanswered
 }

@@ -11,8 +11,7 @@
 //!
 //! Must never: rank bureaus, sum claims by accused, write to a ledger, or print.
 //!
-//! Findings are computed by the client, from proven records. No member's word therefore decides one, and
-//! released verifiers need no new record kind, flag or index term.
+//! Findings are computed by the client, from proven records. Released verifiers therefore need no new record kind, flag or index term.
 //!
 //! # States and rechecks
 //!
@@ -27,7 +26,8 @@
 //!   replaying the governance records, instead of asking a member.
 //! - A *recheck* judges a record again, for example after a correction. It runs the rules' own code on the one
 //!   grant or licence concerned.
-//! - There is one exception to the use of proven records. If a licence's records are withheld or confidential,
+//! - There are two exceptions to the use of proven records. A provider has a member's word on the closings that
+//!   are withheld from it (`follow_up/told.rs`). And if a licence's records are withheld or confidential,
 //!   the client asks a member with `CheckAccess`. That response is not signed, so it can only clear a finding
 //!   (`licences/checks.rs`).
 //! - A bureau must be able to read a finding in order to answer it. So if a finding comes from another bureau's
@@ -90,7 +90,7 @@ pub use error::{Refusal, RefusalCode, RequestError};
 pub use exchanges::{By, Line};
 pub use figures::{Audience, Figures, Section, Table, is_counted};
 pub use finding::{Decided, Duplicate, Finding, FindingType, LatePaperwork, Reason, Ruling, State};
-pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Replied, Reply};
+pub use follow_up::{Case, CaseMark, CaseState, Closing, Doubt, Effect, Replied, Reply};
 pub use known::Known;
 pub use read::Evaluator;
 pub use replying::{Draft, Replying};

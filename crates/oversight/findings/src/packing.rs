@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use muniment_client::LedgerRecord;
-use muniment_core::follow_up::{Answer, CaseGround, Dismissal, ReplyNote};
+use muniment_core::follow_up::{Answer, CaseGround, ReplyNote, ToldClosing};
 use muniment_core::{BureauNumber, Flag, LeafIndex, UnixMillis, v1};
 use muniment_reader::{DAY_MS, Spooled};
 use prost::Message as _;
@@ -88,7 +88,7 @@ packed!(UnixMillis { 0 });
 packed!(CaseGround { bureau, kind, answer_by, text });
 packed!(ReplyNote { answer, is_for_all, kind, text });
 packed!(BureauNumber { 0 });
-packed!(Dismissal { bureau, kind, leaves });
+packed!(ToldClosing { bureau, kind, outcome, leaves, corrections });
 
 impl<T: Packed> Packed for Arc<T> {
     fn pack(&self, bytes: &mut Vec<u8>) {

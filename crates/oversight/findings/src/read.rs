@@ -28,7 +28,7 @@ use self::paired::Paired;
 pub use self::period::on_days;
 use self::same_id::WantedIds;
 pub use self::same_id::spellings;
-use crate::context::{Context, Counting, Needs};
+use crate::context::{Context, Counting, Needs, closed_case};
 use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
 use crate::known::Known;
@@ -57,16 +57,21 @@ pub struct Evaluator<'a> {
 pub(crate) struct Deferred {
     records: Spool<LeafIndex, Spooled>,
     needs: Needs,
+    /// The cases that the closings among them close.
+    cases: BTreeSet<LeafIndex>,
 }
 
 impl Deferred {
     pub(crate) fn new() -> Self {
-        Self { records: Spool::new(), needs: Needs::default() }
+        Self { records: Spool::new(), needs: Needs::default(), cases: BTreeSet::new() }
     }
 
     /// Returns a record's view, or else keeps the record for [`Evaluator::finish`].
     pub(crate) fn view(&mut self, found: &LedgerRecord, context: &mut Context) -> Result<Option<View>> {
-        if context.needs(found, &mut self.needs) {
+        let closed = closed_case(found);
+        self.cases.extend(closed);
+
+        if context.needs(found, &mut self.needs) || closed.is_some() {
             return self.records.push(found.leaf, &found.into()).map(|()| None);
         }
         Ok(Some(context.view(found)))
@@ -114,7 +119,7 @@ impl<'a> Evaluator<'a> {
         };
         get_each(source, follow_up.targets(), &mut add).await?;
         follow_up.place(&submitters);
-        read_dismissals(source, &mut follow_up).await?;
+        read_told_closings(source, &mut follow_up).await?;
 
         let mut evaluator = Self {
             source,
@@ -211,6 +216,7 @@ impl<'a> Evaluator<'a> {
         mut deferred: Deferred,
         mut visit: impl FnMut(&LedgerRecord, View, &Context) -> Result<()>,
     ) -> Result<()> {
+        Box::pin(self.read_cases(deferred.cases)).await?;
         self.supply(deferred.needs).await?;
         deferred.records.each(|spooled| {
             let found = spooled.try_into()?;
@@ -369,13 +375,13 @@ impl<'a> Evaluator<'a> {
 }
 
 /// Asks a member about each closing that is withheld.
-async fn read_dismissals(source: &dyn Source, follow_up: &mut FollowUp) -> Result<()> {
-    let ask = |closing| async move { Ok::<_, Error>((closing, source.dismissal(closing).await?)) };
+async fn read_told_closings(source: &dyn Source, follow_up: &mut FollowUp) -> Result<()> {
+    let ask = |closing| async move { Ok::<_, Error>((closing, source.told_closing(closing).await?)) };
     let mut responses = stream::iter(follow_up.withheld_closings()).map(ask).buffered(CONCURRENCY).boxed();
 
     while let Some((closing, told)) = responses.try_next().await? {
-        if let Some(dismissal) = told {
-            follow_up.add_dismissal(closing, &dismissal);
+        if let Some(told) = told {
+            follow_up.add_told(closing, &told);
         }
     }
     Ok(())

@@ -76,6 +76,8 @@ pub enum Remark {
     CoveredByAnotherGrant,
     /// It cites no grant, but the provider's report of the same access is covered.
     CoveredByProvider,
+    /// The record is a closing that is not valid for any of its case's records.
+    DecidesNothing,
 }
 
 impl Remark {
@@ -88,6 +90,7 @@ impl Remark {
             Self::DecisionStands => {
                 "the ledger and its checks still follow the original: record a new decision"
             }
+            Self::DecidesNothing => "this closing decides nothing: see its case",
             Self::NotRecounted => "quota not recounted",
             Self::LicenceNotRechecked => "not compared with all of the issuer's later records",
             Self::ClearedByIssuer => "the issuer's records now clear a flag of the licence",
@@ -113,7 +116,7 @@ pub struct View {
     pub voice: Option<Voice>,
     /// Its corrections, oldest first.
     pub corrections: Vec<Corrected>,
-    /// The flags of the corrected values, if they were rechecked.
+    /// The flags as the records stand today, if a correction or late paperwork has had them rechecked.
     pub rechecked: Option<Verdict>,
     /// Its findings, in every state.
     pub findings: Vec<Finding>,

@@ -150,6 +150,8 @@ impl RulesVersion {
     pub const LONG_LISTS: Self = Self(5);
     /// The first version under which a use does not escape a grant's limit by leaving its value out.
     pub const UNSTATED_LIMITS: Self = Self(6);
+    /// The first version under which a provider learns how a case about its data was closed.
+    pub const TOLD_OUTCOMES: Self = Self(6);
     /// The first version under which a licence raises flags only if its issuer's name has an owner.
     pub const OWNED_ISSUERS: Self = Self(6);
     /// The newest version that this build knows.

@@ -33,7 +33,6 @@
 mod applied;
 mod apply;
 mod check_access;
-mod dismissal;
 mod holdings;
 pub mod judge;
 mod ledger;
@@ -45,6 +44,7 @@ pub mod replay;
 pub mod rules;
 mod side;
 pub mod state;
+mod told_closing;
 mod verify;
 
 pub use applied::{
@@ -53,7 +53,6 @@ pub use applied::{
 };
 pub use apply::untimely;
 pub use check_access::{CheckAccessError, Checked, check_access};
-pub use dismissal::dismissal;
 pub use holdings::{Count, Holding};
 pub use ledger::Ledger;
 pub use licence_corrections::LicenceCorrections;
@@ -66,4 +65,5 @@ pub use packed_terms::PackedTerms;
 pub use state::dump::{Keep, RestoreError};
 pub use state::store::StoreFault;
 pub use state::{LedgerState, Reading, StateView};
+pub use told_closing::told_closing;
 pub use verify::{DecodedBatch, VerifiedBatch, VerifiedPart, VerifyContext, verify_batch};

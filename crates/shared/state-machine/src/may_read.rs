@@ -210,6 +210,29 @@ pub fn may_read_authorisation(
     is_overseer(bureau) || Reader::of_state(caller, state).is_party_of(authorisation)
 }
 
+/// Whether a record reports a use of the caller's data or licence: the caller owns the provider or issuer that it first
+/// stated, or the grantor of the authorisation that it cites.
+///
+/// Only a majority assigns a name. Having published, granted or issued in a name without an owner does not count.
+pub(crate) fn owns_what_was_used(
+    record: &v1::Record,
+    leaf: LeafIndex,
+    caller: BureauNumber,
+    state: &Reading<'_>,
+) -> bool {
+    let (provider, cited) = match &record.body {
+        Some(Body::AccessExecuted(access)) => (&access.provider, access.authorisation.as_ref()),
+        Some(Body::DataDelivered(delivery)) => (&delivery.provider, delivery.authorisation.as_ref()),
+        Some(Body::DeliveryAcknowledged(acknowledgement)) => (&acknowledgement.provider, None),
+        Some(Body::LicenceUsed(used)) => (&used.issuer, None),
+        _ => return false,
+    };
+
+    let reader = Reader { leaf, ..Reader::of_state(caller, state) };
+    reader.owns(provider)
+        || reader.cited(cited).is_some_and(|grant: &Authorisation| reader.owns(&grant.grantor))
+}
+
 /// The scope in which the bureau `caller` may ask a question, if it may: it may read every match, or matching looks
 /// only at stubs. Verifiers rely on that, and reject any other answer with a withheld record.
 #[must_use]

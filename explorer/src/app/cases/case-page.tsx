@@ -16,7 +16,6 @@ import type { Case, ViewList } from "../generated/json";
 import { ReplyCommands } from "../inbox/commands";
 import { Loaded } from "../loaded";
 import { ReceiptTable } from "../views/table";
-import { needsAnswer } from "./case";
 import { CaseList } from "./list";
 
 function CaseCards({ of }: { of: Case }): JSX.Element {
@@ -26,7 +25,7 @@ function CaseCards({ of }: { of: Case }): JSX.Element {
   const { bureau, stale } = useLedger().context;
 
   const commands = (): JSX.Element | false =>
-    of.bureau === bureau && needsAnswer(of) && <ReplyCommands title={reply} selectors={[of.leaf]} />;
+    of.bureau === bureau && of.awaits_reply && <ReplyCommands title={reply} selectors={[of.leaf]} />;
   return (
     <>
       <Card title={now}>

@@ -1,29 +1,26 @@
 // Replies and cases, as the local program decides them (docs/findings.md).
 
 import { callLocal, notFoundIsEmpty } from "../data/api";
-import type { Case, CaseMark, Cases } from "../generated/json";
+import type { Case, CaseMark, Cases, Closing } from "../generated/json";
 
 /** Most urgent first. */
 export const CASE_STATES = ["overdue", "open", "answered", "closed"] as const;
 
-/** What a finding says about its latest case. */
+/** A case in one line. A finding has its case as it stands for that one record, and so lacks the rest. */
 export interface CaseSummary extends CaseMark {
-  /** A finding's own case never is. */
   readonly isPrivate?: boolean;
+  readonly effect?: Pick<Case, "void_for"> & Pick<Closing, "decides" | "replaced">;
 }
 
-export function summaryOf({ leaf, state, closing, bureau }: Case): CaseSummary {
+export function summaryOf({ leaf, state, closing, bureau, void_for }: Case): CaseSummary {
   return {
     leaf,
     state,
     outcome: closing?.outcome ?? null,
     only_a_claim: closing?.only_a_claim ?? null,
     isPrivate: bureau === null,
+    ...(closing && { effect: { void_for, decides: closing.decides, replaced: closing.replaced } }),
   };
-}
-
-export function needsAnswer({ state, confidential }: Case): boolean {
-  return !confidential && (state === "open" || state === "overdue");
 }
 
 /** The most urgent state first. Within a state, the latest case is first. */

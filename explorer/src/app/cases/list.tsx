@@ -49,12 +49,22 @@ function CaseFacts({ of }: { of: Case }): JSX.Element {
       <Fact name={text.records}>
         <RecordLinks leaves={of.leaves} />
       </Fact>
+      {of.void_for.length > 0 && (
+        <Fact name={text.supervisorIsParty}>
+          <RecordLinks leaves={of.void_for} />
+        </Fact>
+      )}
       <Fact name={text.supervisor}>
         <Bureau number={of.supervisor} />
       </Fact>
       {time(text.opened, of.opened_at_ms)}
       {time(text.answerBy, of.answer_by_ms)}
       {time(text.due, of.due_ms)}
+      {of.closing?.replaced.map((later) => (
+        <Fact name={text.decidedAgain}>
+          <a href={thingHref("case", later.case)}>{`${text.case} ${later.case}`}</a>
+        </Fact>
+      ))}
       {of.confidential && <Fact name={text.confidential}>{text.confidentialMeans}</Fact>}
     </Facts>
   );

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { useContext } from "preact/hooks";
 
 import { CASES_TEXT } from "../../text/cases";
+import { COMMON_TEXT } from "../../text/common";
 import { FINDING_TEXT } from "../../text/finding";
 import { SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
@@ -27,11 +28,22 @@ export function useCaseWords(): Words {
   const [text, { types }, bureauName] = [useText(CASES_TEXT), useText(FINDING_TEXT), useBureauName()];
   const reply = ({ bureau, answer, type, for_all }: Reply): string =>
     text.reply(bureauName(bureau), text.verbs[answer], types[type]) + (for_all ? text.forAll : "");
-  const plainState = ({ state, outcome, only_a_claim: doubt }: CaseSummary): string => {
+
+  const { separator } = useText(COMMON_TEXT);
+  const limits = ({ void_for, decides, replaced }: NonNullable<CaseSummary["effect"]>): string[] => [
+    ...(void_for.length > 0 ? [text.voidFor(void_for.join(separator))] : []),
+    ...replaced.map((later) =>
+      decides.length === 0 && replaced.length === 1
+        ? text.replaced(later.case)
+        : text.replacedFor(later.case, later.leaves.join(separator)),
+    ),
+  ];
+
+  const plainState = ({ state, outcome, only_a_claim: doubt, effect }: CaseSummary): string => {
     if (!outcome) return text.states[state];
-    return doubt
-      ? text.claimed(text.outcomes[outcome], text.doubts[doubt])
-      : text.closed(text.outcomes[outcome]);
+    if (doubt) return text.claimed(text.outcomes[outcome], text.doubts[doubt]);
+
+    return [text.closed(text.outcomes[outcome]), ...(effect ? limits(effect) : [])].join(text.semicolon);
   };
   const state = (summary: CaseSummary): string =>
     plainState(summary) + (summary.isPrivate ? text.isPrivate : "");
@@ -44,9 +56,10 @@ export function useCaseWords(): Words {
 }
 
 /** An outcome that decides nothing looks like any other claim. */
-export function caseTone({ state, outcome, only_a_claim, isPrivate }: CaseSummary): Tone {
+export function caseTone({ state, outcome, only_a_claim, isPrivate, effect }: CaseSummary): Tone {
   if (isPrivate) return "plain";
   if (only_a_claim || state === "open") return "warning";
+  if (effect?.decides.length === 0) return "plain";
   return state === "overdue" || outcome === "upheld" ? "bad" : "plain";
 }
 

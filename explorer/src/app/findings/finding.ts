@@ -2,7 +2,7 @@
 
 import type { Finding, FindingType, FindingsReport, Pilot, PilotDay } from "../generated/json";
 
-const USE_TYPES = ["outside_grant", "attempt", "over_quota", "withdrawn"] as const;
+export const USE_TYPES = ["outside_grant", "attempt", "over_quota", "withdrawn"] as const;
 export const FINDING_TYPES = [...USE_TYPES, "missing", "differs", "form"] as const;
 
 export const STATES = ["open", "answered", "established", "cleared"] as const;

@@ -11,20 +11,16 @@ import { csvFile, sheetOf } from "../csv/file";
 import { useFindingColumns } from "../csv/findings";
 import { Download } from "../download";
 import type { SavedFile } from "../download";
-import type { Basis, ListedFinding } from "../generated/json";
+import type { ListedFinding } from "../generated/json";
 import { useGaps } from "../reports/basis";
 import { LISTED_MAX } from "../reports/report";
 import { groupOf, ORDERS } from "./order";
+import type { Listing } from "./read";
 import { FindingTable } from "./table";
 import type { TableOptions } from "./table";
 
 /** A page gets so many findings of each group. */
 export const LISTED = 200;
-
-interface Listing {
-  readonly basis: Basis;
-  readonly findings: readonly ListedFinding[];
-}
 
 interface Props extends TableOptions {
   title: string;
@@ -33,19 +29,11 @@ interface Props extends TableOptions {
   report: Listing;
   /** The limit with which it was read. */
   limit?: number;
-  isSelected: (finding: ListedFinding) => boolean;
-  /** Whether a finding counts towards the same limits of the local program as the selected ones. */
-  isOfGroup: (finding: ListedFinding) => boolean;
+  /** Chooses this list's part of an inbox. */
+  isSelected?: (finding: ListedFinding) => boolean;
   /** Reads the same report with another limit. */
   read: (listed: number, signal: AbortSignal) => Promise<Listing>;
   pageSize: number;
-}
-
-/** Leaves out a finding if the one that counts in its place is there. */
-function withoutDuplicates(findings: readonly ListedFinding[]): ListedFinding[] {
-  const present = new Set(findings.map(({ leaf, type }) => [leaf, type].join()));
-
-  return findings.filter(({ duplicate_of, type }) => !present.has([duplicate_of, type].join()));
 }
 
 export function FindingList({
@@ -54,8 +42,7 @@ export function FindingList({
   order = "inTurn",
   report,
   limit = LISTED,
-  isSelected,
-  isOfGroup,
+  isSelected = () => true,
   read,
   pageSize,
   ...options
@@ -66,12 +53,12 @@ export function FindingList({
   // Whether the local program may have left out findings of the list.
   const isCut = ({ findings }: Listing, listed: number): boolean => {
     const counts = new Map<string, number>();
-    for (const group of findings.filter(isOfGroup).map(groupOf))
+    for (const group of findings.filter(isSelected).map(groupOf))
       counts.set(group, (counts.get(group) ?? 0) + 1);
     return [...counts.values()].some((count) => count >= listed);
   };
   const isShort = isCut(report, limit);
-  const shown = ORDERS[order](withoutDuplicates(report.findings.filter(isSelected)));
+  const shown = ORDERS[order](report.findings.filter(isSelected));
 
   const file = async (): Promise<SavedFile> => {
     const whole = isShort ? await read(LISTED_MAX, new AbortController().signal) : report;

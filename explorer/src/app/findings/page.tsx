@@ -1,5 +1,6 @@
 import type { JSX } from "preact";
 
+import { COMMON_TEXT } from "../../text/common";
 import { FINDING_TEXT } from "../../text/finding";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { SEARCH_TEXT } from "../../text/search";
@@ -7,58 +8,33 @@ import { SHELL_TEXT } from "../../text/shell";
 import { Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
-import type { FindingsReport } from "../generated/json";
 import { Loaded } from "../loaded";
 import { BasisNotice, LagNotice, PeriodFact, WithheldNotice } from "../reports/basis";
 import { FindingList, LISTED } from "./list";
-import { readFindings, scopeOf } from "./read";
-import type { Scope } from "./read";
-import { isOfGroup, isSelected, readSelection } from "./selection";
+import { readSelected, scopeOf } from "./read";
+import type { Listing, Scope } from "./read";
+import { readSelection } from "./selection";
 import type { Selection } from "./selection";
 import { useFindingWords } from "./words";
 
 interface Props {
-  report: FindingsReport;
+  report: Listing;
   scope: Scope;
-}
-
-function readListed(
-  scope: Scope,
-  selection: Selection,
-  listed: number,
-  signal: AbortSignal,
-): Promise<FindingsReport> {
-  const bureau = selection.bureau ?? undefined;
-  const claimant = selection.claimant ?? undefined;
-  const data_of = selection.data_of ?? undefined;
-
-  return readFindings(scope, { listed, bureau, claimant, data_of }, signal);
-}
-
-function SelectionList({
-  scope,
-  selection,
-  ...list
-}: Props & { title: string; selection: Selection; pageSize: number }): JSX.Element {
-  return (
-    <FindingList
-      {...list}
-      order={selection.state === "open" ? "byAge" : "inTurn"}
-      isOfGroup={(finding) => isOfGroup(selection, finding)}
-      isSelected={(finding) => isSelected(selection, finding)}
-      read={(listed, signal) => readListed(scope, selection, listed, signal)}
-    />
-  );
+  selection: Selection;
 }
 
 /** The findings behind one count. */
-function Selected({ report, scope, selection }: Props & { selection: Selection }): JSX.Element {
+function Selected({ report, scope, selection }: Props): JSX.Element {
   const text = useText(FINDINGS_TEXT);
-  const { topics } = useText(FINDING_TEXT);
+  const { topics, states: stateNames } = useText(FINDING_TEXT);
+  const { separator } = useText(COMMON_TEXT);
   const { fields } = useText(SEARCH_TEXT);
   const words = useFindingWords();
 
-  const { state, reason, type, bureau, claimant, data_of, late_by } = selection;
+  const { states = [], reason, type, bureau, claimant, data_of, late_by, unanswered } = selection;
+  const state = states.length === 1 ? states[0] : undefined;
+  const title = unanswered ? text.lists.unanswered : state ? text.lists[state] : text.selected;
+
   return (
     <>
       <Facts>
@@ -71,14 +47,15 @@ function Selected({ report, scope, selection }: Props & { selection: Selection }
           <Fact name={fields.data_of}>{data_of === null ? "–" : words.concerned(data_of)}</Fact>
         )}
         {late_by !== undefined && <Fact name={fields.late_by}>{words.concerned(late_by)}</Fact>}
+        {states.length > 1 && <Fact name={fields.state}>{states.map((each) => stateNames[each]).join(separator)}</Fact>}
         {reason && <Fact name={fields.reason}>{text.counts[reason]}</Fact>}
         <PeriodFact scope={scope} />
       </Facts>
-      <SelectionList
-        title={state ? text.lists[state] : text.selected}
+      <FindingList
+        title={title}
         report={report}
-        selection={selection}
-        scope={scope}
+        order={state === "open" || unanswered ? "byAge" : "inTurn"}
+        read={(listed, signal) => readSelected(scope, selection, listed, signal)}
         pageSize={50}
       />
     </>
@@ -91,7 +68,7 @@ export function FindingsPage({ params }: { params: URLSearchParams }): JSX.Eleme
 
   const load = useLoad(async (signal) => {
     const selection = readSelection(params);
-    return { selection, report: await readListed(scope, selection, LISTED, signal) };
+    return { selection, report: await readSelected(scope, selection, LISTED, signal) };
   });
 
   return (

@@ -3,14 +3,8 @@
 import { callLocal, notFoundIsEmpty } from "../data/api";
 import type { FindingsReport } from "../generated/json";
 import { readPeriod } from "../search/values";
-
-interface Listing {
-  /** How many findings of each group (see `groupOf`) are listed. */
-  readonly listed: number;
-  readonly bureau?: number | undefined;
-  readonly claimant?: number | undefined;
-  readonly data_of?: number | undefined;
-}
+import { selectionRequest } from "./selection";
+import type { Selection } from "./selection";
 
 /** The parameters that say which records a report reads. Links from the report keep them. */
 export type Scope = Readonly<Record<string, string>>;
@@ -24,11 +18,20 @@ export function scopeRequest(scope: Scope): object {
   return { since_ms: sinceMs, until_ms: untilMs, unproven: "unproven" in scope };
 }
 
-export async function readFindings(
+/** A period's totals, without a list. */
+export async function readTotals(scope: Scope, signal: AbortSignal): Promise<FindingsReport> {
+  return callLocal<FindingsReport>("findings", { ...scopeRequest(scope), listed: 0 }, signal).catch(notFoundIsEmpty);
+}
+
+export type Listing = Pick<FindingsReport, "basis" | "findings">;
+
+/** It lists so many findings of each group (see `groupOf`). */
+export async function readSelected(
   scope: Scope,
-  listing: Listing,
+  selection: Selection,
+  listed: number,
   signal: AbortSignal,
-): Promise<FindingsReport> {
-  const request = { ...scopeRequest(scope), ...listing };
-  return callLocal<FindingsReport>("findings", request, signal).catch(notFoundIsEmpty);
+): Promise<Listing> {
+  const request = { ...scopeRequest(scope), ...selectionRequest(selection), listed };
+  return callLocal<Listing>(selection.unanswered ? "inbox" : "findings", request, signal).catch(notFoundIsEmpty);
 }

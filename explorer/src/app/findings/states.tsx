@@ -19,22 +19,18 @@ import { Dates } from "./dates";
 import { CLEARING_REASONS, isAboutUse } from "./finding";
 import type { FindingTotals } from "./finding";
 import type { Scope } from "./read";
-import type { Selection } from "./selection";
+import { countOf, selectionOf } from "./selection";
 import { useFindingWords } from "./words";
 
 const COUNTS = [
-  ...(["open", "answered", "established"] as const).map((state) => [state, { state }] as const),
-  ...CLEARING_REASONS.map((reason) => [reason, { state: "cleared", reason }] as const),
+  ...(["open", "answered", "established"] as const).map((state) => [state, { states: [state] }] as const),
+  ...CLEARING_REASONS.map((reason) => [reason, { states: ["cleared"], reason }] as const),
 ];
 
 export interface TotalsProps {
   totals: FindingTotals;
   basis: Basis;
   scope: Scope;
-}
-
-function selectionOf({ type, bureau, other }: PairStates): Selection {
-  return isAboutUse({ type }) ? { type, bureau, data_of: other } : { type, bureau, claimant: other };
 }
 
 interface PartProps {
@@ -65,7 +61,7 @@ function Part({ title, otherName, rows, scope }: PartProps): JSX.Element {
     },
     ...COUNTS.map(([name, selection]): Column<PairStates> => ({
       name: text.counts[name],
-      cell: (row) => <Count value={row[name]} of={{ ...selection, ...selectionOf(row) }} scope={scope} />,
+      cell: (row) => <Count value={countOf([row], selection)} of={{ ...selection, ...selectionOf(row) }} scope={scope} />,
       isNumber: true,
     })),
   ];

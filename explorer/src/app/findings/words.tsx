@@ -76,6 +76,7 @@ export function useFindingWords(): Words {
       late !== null &&
         late.delay_ms > 0 &&
         text.latePaperwork(bureauName(late.bureau), late.leaf, delay(late.delay_ms)),
+      finding.closing_withheld && text.closingWithheld,
       finding.changed_by !== null && text.changed(finding.changed_by),
       finding.duplicate_of !== null && text.countedWith(finding.duplicate_of),
       finding.moved && text.moved,

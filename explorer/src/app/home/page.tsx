@@ -9,7 +9,7 @@ import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import { callLocal } from "../data/api";
 import { useLedger } from "../data/ledger";
-import { readFindings } from "../findings/read";
+import { readTotals } from "../findings/read";
 import { valueOf } from "../inbox/work";
 import { Conflicts } from "../ledger/members";
 import type { Endpoint } from "../ledger/members";
@@ -33,7 +33,7 @@ export function HomePage({ params }: { params: URLSearchParams }): JSX.Element {
   const scope = monthScope(month, stale);
   const yearBefore = { ...scope, since: monthsLater(month, -12).toJSON(), until: month.toJSON() };
   const load = useLoad((signal) =>
-    Promise.all([reconcile(scope, 0, signal), readFindings(yearBefore, { listed: 0 }, signal)]),
+    Promise.all([reconcile(scope, 0, signal), readTotals(yearBefore, signal)]),
   );
   const [report] = valueOf(load) ?? [];
 

@@ -5,70 +5,50 @@ import type { JSX } from "preact";
 import { HOME_TEXT } from "../../text/home";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
-import { isAboutUse } from "../findings/finding";
 import type { FindingTotals } from "../findings/finding";
 import type { Scope } from "../findings/read";
-import { selectionHref } from "../findings/selection";
-import type { Selection } from "../findings/selection";
-import type { PairStates, State } from "../generated/json";
+import { countOf, selectionHref } from "../findings/selection";
+import type { Counted } from "../findings/selection";
 
-function total(rows: readonly PairStates[], ...states: State[]): number {
-  return rows.reduce((sum, row) => sum + states.reduce((inRow, state) => inRow + row[state], 0), 0);
-}
-
-function byUs({ states, reader }: FindingTotals): PairStates[] {
-  return states.filter((row) => isAboutUse(row) && row.bureau === reader.bureau);
-}
-
-function UsesLink({ of, scope, children }: { of: Selection; scope: Scope; children: string }): JSX.Element {
-  return <a href={selectionHref({ type: "use", ...of }, scope)}>{children}</a>;
-}
-
-interface Counted {
+interface Period {
   readonly totals: FindingTotals;
   readonly scope: Scope;
 }
 
+/** How many findings about uses a selection has, and the link to their list. */
+function usesIn({ totals, scope }: Period, of: Counted): { count: number; href: string } {
+  const selection: Counted = { type: "use", ...of };
+  return { count: countOf(totals.states, selection), href: selectionHref(selection, scope) };
+}
+
 interface Props {
   month: Date;
-  ofMonth: Counted;
+  ofMonth: Period;
   /** A misuse is established weeks after the use, so the month alone would nearly always look clean. */
-  ofYearBefore: Counted;
+  ofYearBefore: Period;
 }
 
 function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau: number }): JSX.Element {
   const text = useText(HOME_TEXT);
-  const established = total(byUs(ofMonth.totals), "established");
-  const undecided = total(byUs(ofMonth.totals), "open", "answered");
-  const earlier = total(byUs(ofYearBefore.totals), "established");
+  const established = usesIn(ofMonth, { bureau, states: ["established"] });
+  const undecided = usesIn(ofMonth, { bureau, states: ["open", "answered"] });
+  const earlier = usesIn(ofYearBefore, { bureau, states: ["established"] });
 
-  const misuses: Selection = { bureau, state: "established" };
-  const inMonth = text.established(established, text.month(month));
+  const inMonth = text.established(established.count, text.month(month));
   const lines = [
-    established > 0 && (
-      <UsesLink of={misuses} scope={ofMonth.scope}>
-        {inMonth}
-      </UsesLink>
-    ),
-    earlier > 0 && (
-      <UsesLink of={misuses} scope={ofYearBefore.scope}>
-        {text.establishedBefore(earlier)}
-      </UsesLink>
-    ),
-    established === 0 && inMonth,
+    established.count > 0 && <a href={established.href}>{inMonth}</a>,
+    earlier.count > 0 && <a href={earlier.href}>{text.establishedBefore(earlier.count)}</a>,
+    established.count === 0 && inMonth,
   ];
   const [headline, second] = lines.filter((line) => line !== false);
 
-  const isClean = established + earlier === 0;
+  const isClean = established.count + earlier.count === 0;
   return (
-    <Notice tone={isClean ? (undecided > 0 ? "plain" : "good") : "bad"} title={headline} isState>
+    <Notice tone={isClean ? (undecided.count > 0 ? "plain" : "good") : "bad"} title={headline} isState>
       {second && <p>{second}</p>}
-      {undecided > 0 && (
+      {undecided.count > 0 && (
         <p>
-          <UsesLink of={{ bureau }} scope={ofMonth.scope}>
-            {text.undecided(undecided)}
-          </UsesLink>{" "}
-          {text.undecidedMeans}
+          <a href={undecided.href}>{text.undecided(undecided.count)}</a> {text.undecidedMeans}
         </p>
       )}
     </Notice>
@@ -77,21 +57,17 @@ function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau:
 
 export function Standing(props: Props): JSX.Element {
   const text = useText(HOME_TEXT);
-  const { totals, scope } = props.ofMonth;
-  const { bureau, reads_all } = totals.reader;
-  const uses = totals.states.filter(isAboutUse);
+  const { bureau, reads_all } = props.ofMonth.totals.reader;
 
+  const open = usesIn(props.ofMonth, { states: ["open"] });
+  const established = usesIn(props.ofMonth, { states: ["established"] });
   return (
     <>
       {bureau !== null && <OwnStanding bureau={bureau} {...props} />}
       {reads_all && (
         <p>
-          <UsesLink of={{ state: "open" }} scope={scope}>
-            {text.openOfAll(total(uses, "open"))}
-          </UsesLink>{" "}
-          <UsesLink of={{ state: "established" }} scope={scope}>
-            {text.establishedOfAll(total(uses, "established"))}
-          </UsesLink>
+          <a href={open.href}>{text.openOfAll(open.count)}</a>{" "}
+          <a href={established.href}>{text.establishedOfAll(established.count)}</a>
         </p>
       )}
     </>

@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { INBOX_TEXT } from "../../text/inbox";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
-import { isCounted, isUndecided } from "../findings/finding";
+import { isUndecided } from "../findings/finding";
 import { FindingList } from "../findings/list";
 import type { Inbox, ListedFinding } from "../generated/json";
 import { Loaded } from "../loaded";
@@ -18,7 +18,7 @@ type List = "changed" | "awaiting" | "other";
 /** Undecided missing reports are in no list: each pair of bureaus has one line for them. */
 function listOf(finding: ListedFinding, bureau: number): List | undefined {
   if (finding.returns_to === bureau) return "changed";
-  if (!isCounted(finding) || (finding.type === "missing" && isUndecided(finding))) return undefined;
+  if (finding.type === "missing" && isUndecided(finding)) return undefined;
   return finding.awaits_reply ? "awaiting" : "other";
 }
 
@@ -46,7 +46,6 @@ export function InboxList({
       {...(list === "changed" && { lead: text.changedLead })}
       report={inbox}
       limit={INBOX_LISTED}
-      isOfGroup={isOfList}
       isSelected={isOfList}
       read={(listed, signal) => readInbox(bureau, scope, listed, signal)}
       pageSize={10}
@@ -74,7 +73,6 @@ export function ServedList({ bureau, scope }: Props): JSX.Element {
             lead={text.servedLead}
             report={served}
             limit={INBOX_LISTED}
-            isOfGroup={isServed}
             isSelected={isServed}
             read={read}
             pageSize={10}

@@ -148,9 +148,8 @@ function useFindingsRow({ bureau, scope, canReply }: Props): (row: Awaiting) => 
   const source = useSource();
 
   return (row) => {
-    const { type, claimant, count, first_ms, last_ms } = row;
-    const period = { since: new Date(first_ms).toJSON(), until: new Date(last_ms + 1).toJSON() };
-    const href = selectionHref({ type, bureau, claimant }, { ...scope, ...period });
+    const { type, claimant, count } = row;
+    const href = selectionHref({ type, bureau, claimant, unanswered: true }, scope);
 
     // Without a claimant, the options would also select the other lines of that type.
     const commands = canReply && claimant !== null && (

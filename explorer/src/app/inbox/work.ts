@@ -2,7 +2,7 @@
 
 import { useLoad } from "../../ui/use-load";
 import type { Load } from "../../ui/use-load";
-import { needsAnswer, readCases } from "../cases/case";
+import { readCases } from "../cases/case";
 import { callLocal } from "../data/api";
 import { useLedger } from "../data/ledger";
 import type { Scope } from "../findings/read";
@@ -41,7 +41,7 @@ export function useWork(bureau: number, scope: Scope, listed: number): Work {
   const cases = useLoad(async (signal) => {
     const all = (await readCases(undefined, "unproven" in scope, signal)).cases;
     return {
-      toAnswer: all.filter((each) => each.bureau === bureau && needsAnswer(each)),
+      toAnswer: all.filter((each) => each.bureau === bureau && each.awaits_reply),
       toDecide: all.filter((each) => each.supervisor === bureau && each.state !== "closed"),
     };
   });

@@ -82,7 +82,7 @@ function FollowUpCards({ leaf }: { leaf: Leaf }): JSX.Element {
         <Card title={text.replies}>
           <Replies replies={others} />
           <p class="muted">
-            {text.whichCounts} {others.some(({ for_all }) => for_all) && text.forAllMeans}
+            {text.whichCounts}
           </p>
         </Card>
       )}

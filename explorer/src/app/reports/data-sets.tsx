@@ -19,7 +19,7 @@ import type { Scope } from "../findings/read";
 import type { NamedTotal, Reconciliation } from "../generated/json";
 import { pageHref } from "../route";
 import { useGaps } from "./basis";
-import { STATUSES } from "./report";
+import { EXCHANGE_STATUSES } from "./report";
 
 const SHOWN = ["exchanges", "matched", "mismatched", "one_sided"] as const;
 
@@ -35,7 +35,7 @@ export function DataSetsCard({
   // The local program sorts by missing reports, which would rank the data sets' providers.
   const totals = [...report.totals.data_sets].sort((one, other) => (one.name < other.name ? -1 : 1));
   if (totals.length === 0) return null;
-  const nameOf = (count: "exchanges" | (typeof STATUSES)[number]): string =>
+  const nameOf = (count: "exchanges" | (typeof EXCHANGE_STATUSES)[number]): string =>
     count === "exchanges" ? text.exchanges : statuses[count][0];
   const dataSet = ({ name }: NamedTotal): JSX.Element => (
     <a href={pageHref("search", { ...scope, data_set: name })}>
@@ -53,7 +53,7 @@ export function DataSetsCard({
   const sheetColumns: SheetColumn<NamedTotal>[] = [
     [text.dataSet, ({ name }) => name],
     [csv.titleOf(text.dataSet), ({ name }) => titles.dataSet(name)],
-    ...(["exchanges", ...STATUSES] as const).map((count): SheetColumn<NamedTotal> => [
+    ...(["exchanges", ...EXCHANGE_STATUSES] as const).map((count): SheetColumn<NamedTotal> => [
       nameOf(count),
       (total) => total[count],
     ]),

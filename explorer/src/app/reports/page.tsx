@@ -28,7 +28,7 @@ import { PeriodForm } from "../search/inputs";
 import { BasisNotice, LagNotice, PeriodFact, useGaps, WithheldNotice } from "./basis";
 import { DataSetsCard } from "./data-sets";
 import { MonthLinks, monthOf, monthScope, monthsLater } from "./month";
-import { reconcile, STATUSES } from "./report";
+import { reconcile, EXCHANGE_STATUSES } from "./report";
 import { StatusesCard } from "./statuses";
 import { DataSetBars, PairBars, TrafficPlot, Volumes } from "./traffic";
 
@@ -43,7 +43,7 @@ interface Props {
 function Printed({ report, scope, before }: Props & { before: Reconciliation | undefined }): JSX.Element {
   const text = useText(REPORT_TEXT);
   const home = useText(HOME_TEXT);
-  const statuses = STATUSES.filter((status) => status === "matched" || report.counts[status] > 0).reverse();
+  const statuses = EXCHANGE_STATUSES.filter((status) => status === "matched" || report.counts[status] > 0).reverse();
 
   return (
     <>
@@ -72,6 +72,7 @@ function Printed({ report, scope, before }: Props & { before: Reconciliation | u
               </Figure>
             ))}
           </div>
+          <p class="muted">{text.composition(report.traffic.overview)}</p>
         </Card>
       </div>
     </>
@@ -85,7 +86,7 @@ function TrafficDownload({ report }: { report: Reconciliation }): JSX.Element {
   const { titles } = useDirectory();
   const gaps = useGaps();
 
-  const rows = report.traffic.pairs.flatMap(({ provider, consumer, data_sets }) =>
+  const rows = report.traffic.overview.pairs.flatMap(({ provider, consumer, data_sets }) =>
     data_sets.map((volume) => ({ provider, consumer, ...volume })),
   );
   const columns: SheetColumn<(typeof rows)[number]>[] = [

@@ -19,6 +19,9 @@ export const STATUSES = [
   "matched",
 ] as const;
 
+/** A third party's report is no exchange, so these add up to all exchanges. */
+export const EXCHANGE_STATUSES = STATUSES.filter((status) => status !== "third_party");
+
 export const SIDES = ["provider", "consumer"] as const;
 export type Side = (typeof SIDES)[number];
 

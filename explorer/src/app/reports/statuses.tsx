@@ -59,6 +59,7 @@ export function StatusesCard({ report, params, fetch }: Props): JSX.Element {
           </button>
         ))}
       </div>
+      <p class="muted">{common.composition(report.traffic.overview)}</p>
       <div class="card-head">
         <p class="muted" aria-live="polite">
           {names[shown][1]} {isCut && (isOnlyCounted ? common.onlyCounted : text.latest(listed.length))}

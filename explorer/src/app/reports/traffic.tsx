@@ -9,7 +9,7 @@ import { useText } from "../../ui/preferences";
 import { localDate, utcDate } from "../../ui/time";
 import type { Scope } from "../findings/read";
 import { useFindingWords } from "../findings/words";
-import type { PairVolume, Reconciliation } from "../generated/json";
+import type { Reconciliation } from "../generated/json";
 import { Plot } from "../plot";
 import { readPeriod } from "../search/values";
 import { DataSetLinks } from "../sharing/inline";
@@ -21,22 +21,8 @@ interface Props {
   report: Reconciliation;
 }
 
-function served(pairs: readonly PairVolume[]): number {
-  return pairs.reduce((sum, pair) => sum + pair.served, 0);
-}
-
-function volumes({
-  traffic: { pairs },
-  reader,
-}: Reconciliation): Record<"provided" | "received" | "within" | "all", number> {
-  const isUs = (bureau: number | null): boolean => bureau !== null && bureau === reader.bureau;
-
-  return {
-    provided: served(pairs.filter(({ provider, consumer }) => isUs(provider) && !isUs(consumer))),
-    received: served(pairs.filter(({ provider, consumer }) => !isUs(provider) && isUs(consumer))),
-    within: served(pairs.filter(({ provider, consumer }) => isUs(provider) && isUs(consumer))),
-    all: served(pairs),
-  };
+function volumes({ traffic }: Reconciliation): Record<"provided" | "received" | "within" | "all", number> {
+  return { ...traffic.overview, all: traffic.overview.served };
 }
 
 export function Volumes({ report, before }: Props & { before?: Reconciliation | undefined }): JSX.Element {
@@ -60,7 +46,7 @@ export function Volumes({ report, before }: Props & { before?: Reconciliation | 
 
 export function TrafficPlot({ report, scope }: Props & { scope: Scope }): JSX.Element {
   const text = useText(HOME_TEXT);
-  const byDay = new Map(report.traffic.days.map(({ day, served }) => [day, served]));
+  const byDay = new Map(report.traffic.overview.days.map(({ day, served }) => [day, served]));
 
   // The period's own ends count too, so that a month shows all its days.
   const { sinceMs, untilMs = Date.now() + 1 } = readPeriod(new URLSearchParams(scope));
@@ -122,13 +108,7 @@ export function PairBars({ report, shownMax }: Props & { shownMax: number }): JS
   const text = useText(HOME_TEXT);
   const { concerned } = useFindingWords();
 
-  // An ordinary bureau can also read a few exchanges between others, which would pass for their totals.
-  const { bureau, reads_all } = report.reader;
-  const pairs = report.traffic.pairs.filter(
-    ({ provider, consumer }) => reads_all || provider === bureau || consumer === bureau,
-  );
-
-  const bars = pairs.map(({ provider, consumer, served: count }) => {
+  const bars = report.traffic.overview.pairs.map(({ provider, consumer, served: count }) => {
     const isWithin = provider !== null && provider === consumer;
     const label = isWithin
       ? text.within(concerned(provider))
@@ -139,11 +119,7 @@ export function PairBars({ report, shownMax }: Props & { shownMax: number }): JS
 }
 
 export function DataSetBars({ report, shownMax }: Props & { shownMax: number }): JSX.Element {
-  const counts = new Map<string, number>();
-  for (const { name, served } of report.traffic.pairs.flatMap((pair) => pair.data_sets))
-    counts.set(name, (counts.get(name) ?? 0) + served);
-
-  const bars = [...counts].map(([key, count]) => ({
+  const bars = report.traffic.overview.data_sets.map(({ name: key, served: count }) => ({
     key,
     label: key ? <DataSetLinks codes={[key]} /> : "–",
     count,

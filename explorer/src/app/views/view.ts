@@ -31,7 +31,7 @@ export async function readViews(
 export function currentReplies(view: View | undefined): Reply[] {
   const { replies = [], findings = [] } = view ?? {};
   const key = ({ bureau, type }: Reply): string => [bureau, type].join();
-  const latest = new Map(replies.filter(({ for_all }) => !for_all).map((reply) => [key(reply), reply]));
+  const latest = new Map(replies.map((reply) => [key(reply), reply]));
   return replies.filter(
     (it) => latest.get(key(it)) === it || findings.some(({ reply }) => reply?.leaf === it.leaf),
   );

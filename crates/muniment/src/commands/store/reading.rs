@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_client::LedgerRecord;
-use muniment_core::follow_up::Dismissal;
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_findings_cache::{Need, WithStore};
@@ -123,8 +123,8 @@ impl Source for Metered<'_> {
         self.ledger.check(request)
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<Dismissal>>> {
-        self.ledger.dismissal(closing)
+    fn told_closing(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<ToldClosing>>> {
+        self.ledger.told_closing(closing)
     }
 
     fn directory(&self) -> BoxFuture<'_, Result<Directory>> {

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::tree::TreeAt;
-use muniment_core::{Kind, LeafIndex, Tree};
+use muniment_core::{Kind, LeafIndex, Tree, v1 as records};
 use muniment_proto::proof::InclusionProof;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1;
@@ -33,31 +34,54 @@ pub(crate) async fn get_record(
     let own_view = Arc::clone(&view);
     let index = service.index.clone();
     let caller = call.caller.reader();
-    let (record, dismissal) = blocking(move || {
+    let (record, told) = blocking(move || {
         let reader = LeafReader { view: &own_view, index: &index, caller, decode: request.decode };
         let stub = reader.stub(leaf)?;
         // A limited certificate learns nothing of cases.
         let is_closing =
             stub.kind == Kind::CaseClosed.number() && caller.may_read(Kind::CaseClosed, stub.submitter);
-        Ok((reader.stored(leaf, &stub)?, if is_closing { dismissal(&reader, leaf)? } else { None }))
+        Ok((reader.stored(leaf, &stub)?, if is_closing { told_closing(&reader, leaf)? } else { None }))
     })
     .await?;
 
     let proof = if request.prove { proof(service, &view, leaf)? } else { None };
     let header = Some(service.header_at(view.size));
-    Ok(v1::GetRecordResponse { header, record: Some(record), proof: proof.map(Into::into), dismissal })
+    Ok(v1::GetRecordResponse {
+        header,
+        record: Some(record),
+        proof: proof.map(Into::into),
+        dismissal: told.as_ref().and_then(dismissal),
+        upholding: told.as_ref().and_then(upholding),
+    })
 }
 
-fn dismissal(reader: &LeafReader<'_>, closing: LeafIndex) -> ApiResult<Option<v1::Dismissal>> {
-    let found = muniment_state_machine::dismissal(reader, closing, |leaf, record| {
-        reader.may_read(leaf, Some(record))
-    })?;
+fn told_closing(reader: &LeafReader<'_>, closing: LeafIndex) -> ApiResult<Option<ToldClosing>> {
+    let caller = reader.caller.bureau;
+    reader.view.state.read(|state| muniment_state_machine::told_closing(reader, closing, caller, state))?
+}
 
-    Ok(found.map(|found| v1::Dismissal {
-        bureau: found.bureau.0,
-        finding_type: found.kind.name().to_owned(),
-        leaves: found.leaves.iter().map(|leaf| leaf.0).collect(),
-    }))
+fn dismissal(told: &ToldClosing) -> Option<v1::Dismissal> {
+    (told.outcome == records::Result::Dismissed).then(|| v1::Dismissal {
+        bureau: told.bureau.0,
+        finding_type: told.kind.name().to_owned(),
+        leaves: told.leaves.iter().map(|leaf| leaf.0).collect(),
+    })
+}
+
+fn upholding(told: &ToldClosing) -> Option<v1::Upholding> {
+    let partly = match told.outcome {
+        records::Result::Upheld => false,
+        records::Result::PartlyUpheld => true,
+        records::Result::Dismissed | records::Result::Unspecified => return None,
+    };
+
+    Some(v1::Upholding {
+        bureau: told.bureau.0,
+        finding_type: told.kind.name().to_owned(),
+        leaves: told.leaves.iter().map(|leaf| leaf.0).collect(),
+        corrections: told.corrections.iter().map(|leaf| leaf.0).collect(),
+        partly,
+    })
 }
 
 async fn find(

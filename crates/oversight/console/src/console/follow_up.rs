@@ -237,9 +237,9 @@ impl Action for OpenCase {
         let mut evaluator = source.evaluator().await?;
         let ground =
             CaseGround { bureau: evaluator.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
-        let (record, is_party) = Box::pin(evaluator.opening(&ground, &about)).await?;
+        let (record, void_for) = Box::pin(evaluator.opening(&ground, &about)).await?;
 
-        let notes = Vec::from_iter(is_party.then(|| (NoteCode::OwnParty, about.iter().copied().collect())));
+        let notes = vec![(NoteCode::OwnParty, void_for)];
         Ok(Plan {
             records: vec![record],
             about,
@@ -305,6 +305,7 @@ impl Action for CloseCase {
             evaluator.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|reply| reply.leaf);
         let notes = vec![
             (NoteCode::CaseAnswered, answers.collect()),
+            (NoteCode::OwnParty, evaluator.case(case)?.effect.void_for.clone()),
             (NoteCode::Retracts, retracted),
             (NoteCode::Uncovered, uncovered),
         ];

@@ -119,7 +119,9 @@ impl Batch<'_> {
 
         let view = self.scene.plain.view(found);
         let speaks_for = view.parties.as_ref().map(|(parties, side)| &parties[*side]);
+        // Whether a closing counts depends on its case's records.
         if found.stub.verdict == Verdict::NONE
+            && kind != Kind::CaseClosed
             && speaks_for.is_none_or(|party| has_lasting_voice(party, view.submitter))
         {
             self.count(found, &view, Sign::Plus);
@@ -216,7 +218,7 @@ impl Batch<'_> {
         }
         drop(singles);
 
-        self.read_dismissals().await?;
+        self.read_told_closings().await?;
         Box::pin(self.keep_named()).await?;
         self.unfold().await?;
 

@@ -60,6 +60,8 @@ impl Memory {
         let mut evaluator = Box::pin(Evaluator::for_periods(&kept)).await?;
         evaluator.fetch_targets(UnixMillis(0)).await?;
         state.cases = evaluator.awaiting_cases();
+        // Otherwise each day with a closing would read the cases again.
+        let cases = Box::pin(evaluator.judged_cases(|_| true)).await?;
 
         let mut committed = Instant::now();
         loop {
@@ -73,7 +75,6 @@ impl Memory {
             }
         }
 
-        let cases = Box::pin(evaluator.judged_cases(|_| true)).await?;
         let stored = StoredCases { cases, has_withheld: evaluator.has_withheld_cases() };
         state.all_cases = Some(stored.write(dir).on_file(format!("write to {dir}"))?);
 

@@ -7,7 +7,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_client::LedgerRecord;
-use muniment_core::follow_up::Dismissal;
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_findings::exchanges::Days;
@@ -159,8 +159,8 @@ impl Source for Kept<'_> {
         .boxed()
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<Dismissal>>> {
-        ready(self.rows().get(&Shelf::Dismissals.key(&[closing.0]))).boxed()
+    fn told_closing(&self, closing: LeafIndex) -> BoxFuture<'_, Result<Option<ToldClosing>>> {
+        ready(self.rows().get(&Shelf::ToldClosings.key(&[closing.0]))).boxed()
     }
 
     fn directory(&self) -> BoxFuture<'_, Result<Directory>> {

@@ -54,8 +54,8 @@ pub(super) enum Shelf {
     Reporters,
     /// Day: what a member has said about its licences.
     Checks,
-    /// Leaf of a withheld closing: what a member says that it dismisses.
-    Dismissals,
+    /// Leaf of a withheld closing: what a member says that it decides.
+    ToldClosings,
     /// Leaf of a grant, leaf: a report that a recount has needed.
     Recounted,
     /// Leaf of a grant: how far those have been copied.

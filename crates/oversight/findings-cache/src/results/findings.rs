@@ -52,7 +52,8 @@ impl Item for Entry {
     /// All that a selection, a count or a shared line looks at, apart from times.
     fn likeness(&self) -> Vec<u8> {
         let finding = &self.finding;
-        let bureaus = [finding.bureau, finding.provider, finding.claimant, finding.returns_to()];
+        let late_by = finding.delayed_paperwork().map(|paperwork| paperwork.bureau);
+        let bureaus = [finding.bureau, finding.provider, finding.claimant, finding.returns_to(), late_by];
         let marks = [
             finding.awaits_reply(),
             finding.duplicate.is_some(),

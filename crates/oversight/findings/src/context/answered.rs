@@ -3,46 +3,46 @@
 use std::sync::Arc;
 
 use muniment_client::LedgerRecord;
+use muniment_core::UnixMillis;
 use muniment_core::follow_up::FindingType;
-use muniment_core::{LeafIndex, UnixMillis};
 use muniment_reader::statement::Statement;
 
 use super::Context;
-use crate::follow_up::{Case, Doubt, Reply};
-use crate::view::View;
+use crate::follow_up::{Origin, Reply};
+use crate::view::{Remark, View};
 
 impl Context {
     /// Completes a view, whose findings have their decisions.
     pub(super) fn add_answers(&self, found: &LedgerRecord, view: &mut View) {
-        let cases = self.follow_up.cases_about(found.leaf);
-        view.cases = cases.map(|case| self.judged_case(case.clone(), found)).collect();
-        view.cases.extend(self.follow_up.cases.get(&found.leaf).cloned());
-        let marks: Vec<_> = view.cases.iter().map(Case::mark).collect();
+        view.cases = self.cases_shown_with(found).cloned().collect();
+        view.remarks.extend(self.is_void_closing(found).then_some(Remark::DecidesNothing));
 
-        let last_correction = self.open(found).last();
-        let changed = last_correction.map_or(found.leaf, |correction| correction.leaf);
-        let changed_at = last_correction.map_or(found.stub.accepted_at, |correction| correction.accepted_at);
+        if !view.findings.is_empty() {
+            let origin = self.origin(found);
+            let marks = self.case_marks(found);
 
-        for finding in &mut view.findings {
-            self.follow_up.answer(finding, changed, changed_at);
-            finding.mark_case(&marks);
+            for finding in &mut view.findings {
+                self.follow_up.answer(finding, &origin);
+                finding.mark_case(&marks);
+            }
         }
-        view.replies = self.replies(found, view, changed);
+        view.replies = self.replies(found, view);
     }
 
-    /// A case as it stands for one of its records.
-    pub(crate) fn judged_case(&self, mut case: Case, found: &LedgerRecord) -> Case {
-        if let Some(accused) = case.accused()
-            && let Some(closing) = &mut case.closing
-            && (accused.0 == case.supervisor || self.is_party(case.supervisor, found))
-        {
-            closing.doubt.get_or_insert(Doubt::Party);
+    fn origin(&self, found: &LedgerRecord) -> Origin {
+        let last_correction = self.open(found).last();
+
+        Origin {
+            changed_by: last_correction.map_or(found.leaf, |correction| correction.leaf),
+            changed_at: last_correction.map_or(found.stub.accepted_at, |correction| correction.accepted_at),
+            caused_by: found.leaf,
+            due_at: UnixMillis(0),
+            provider: self.stated_provider(found),
         }
-        case
     }
 
     /// The replies of the bureaus that a record concerns, oldest first.
-    fn replies(&self, found: &LedgerRecord, view: &View, changed: LeafIndex) -> Vec<Arc<Reply>> {
+    fn replies(&self, found: &LedgerRecord, view: &View) -> Vec<Arc<Reply>> {
         let of_findings = view.findings.iter().filter_map(|finding| Some((finding.bureau?, finding.kind())));
         let of_pairs = other_side(found, view)
             .into_iter()
@@ -52,14 +52,8 @@ impl Context {
         for (bureau, kind) in of_findings.chain(of_pairs) {
             let naming = self.follow_up.replies_to(found.leaf).iter();
             replies.extend(naming.filter(|reply| reply.is_about(bureau, kind)));
-
-            let since = if bureau == view.submitter { found.leaf } else { changed };
-            replies.extend(self.follow_up.for_all(
-                (view.submitter, bureau, kind),
-                found.leaf,
-                (since, UnixMillis(0)),
-            ));
         }
+        replies.extend(view.findings.iter().filter_map(|finding| self.follow_up.answered_for_all(finding)));
 
         replies.sort_unstable_by_key(|reply| reply.leaf);
         replies.dedup_by_key(|reply| reply.leaf);

@@ -40,7 +40,7 @@ impl Judge<'_> {
         match decision.source {
             DecidedBy::Acceptance(_) => true,
             DecidedBy::Case(_) | DecidedBy::WithheldCase => {
-                decision.decider != decision.bureau && !self.context.is_party(decision.decider, self.found)
+                !self.context.is_own_dispute(decision.decider, decision.bureau, self.found)
             }
         }
     }
@@ -62,9 +62,13 @@ impl Judge<'_> {
         match decision.source {
             DecidedBy::Acceptance(_) if decision.is_retracted => {}
             DecidedBy::Acceptance(_) => finding.acceptance = Some(decided),
-            DecidedBy::WithheldCase => finding.closing = Some(decided),
+            DecidedBy::WithheldCase => {
+                finding.closing = Some(decided);
+                finding.is_closing_withheld = true;
+            }
             DecidedBy::Case(case) => {
                 finding.closing = Some(decided);
+                finding.is_closing_withheld = false;
                 finding.case = Some(case);
             }
         }

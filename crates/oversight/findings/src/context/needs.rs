@@ -48,7 +48,7 @@ impl Context {
 
         let is_flagged = found.stub.verdict.0 & OF_GRANTS.0 != 0;
         let is_corrected = self.corrections.of(found).next().is_some();
-        let has_case = self.follow_up.cases_about(found.leaf).next().is_some();
+        let has_case = self.follow_up.has_case(found.leaf);
         let in_question = found.record.as_ref().filter(|_| is_flagged || is_corrected || has_case);
         let Some(stated) = in_question.and_then(Statement::of) else { return needs_licence || needs_ids };
 

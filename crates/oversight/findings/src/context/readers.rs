@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use muniment_client::LedgerRecord;
 use muniment_core::BureauNumber;
 use muniment_core::terms::cited;
-use muniment_reader::statement::Statement;
+use muniment_reader::statement::{PROVIDER, Statement};
 
 use super::Context;
 use super::judge::Judge;
@@ -71,6 +71,12 @@ impl Context {
         let mut names = stated.into_iter().flat_map(|stated| stated.parties);
 
         found.stub.submitter.0 == bureau || names.any(|name| self.owners.is_owner(BureauNumber(bureau), name))
+    }
+
+    /// The bureau that owns a record's stated provider or issuer.
+    pub(crate) fn stated_provider(&self, found: &LedgerRecord) -> Option<u32> {
+        let stated = Statement::of(found.record.as_ref()?)?;
+        self.owners.today.owner(stated.parties[PROVIDER]).map(|owner| owner.0)
     }
 
     /// The bureaus that own a record's stated parties.

@@ -135,6 +135,8 @@ fn count_once(mut counted: Finding, other: Half<'_>) -> [Finding; 2] {
 
     duplicate.is_shown_by_both = is_shown_by_both;
     duplicate.other_leaf = Some(counted.leaf);
+    duplicate.case = counted.pending_case().or(duplicate.case);
+    duplicate.is_closing_withheld = counted.is_closing_withheld;
     duplicate.is_reply_withheld = false;
     duplicate.is_state_uncertain = counted.is_uncertain();
     duplicate.duplicate = Some(Duplicate::of(&counted));
@@ -144,7 +146,7 @@ fn count_once(mut counted: Finding, other: Half<'_>) -> [Finding; 2] {
 fn take_over_answers(counted: &mut Finding, duplicate: &Finding) {
     let replies = counted.reply.iter().chain(&duplicate.reply);
     counted.reply = replies.max_by_key(|reply| reply.leaf).cloned();
-    counted.case = counted.case.or(duplicate.case);
+    counted.case = counted.pending_case().or(duplicate.pending_case()).or(counted.case).or(duplicate.case);
 
     if counted.closing.as_ref().is_some_and(|closing| closing.ruling() == Ruling::PartlyUpheld) {
         // That closing leaves the state to an acceptance, and then to the records.
@@ -154,7 +156,10 @@ fn take_over_answers(counted: &mut Finding, duplicate: &Finding) {
             counted.late_paperwork = None;
         }
     }
-    counted.is_state_uncertain |= duplicate.is_state_uncertain;
+
+    // A provider that learns every outcome knows this state, whatever else may be withheld.
+    let is_known = counted.is_closing_withheld && counted.is_settled_by_closing();
+    counted.is_state_uncertain |= duplicate.is_state_uncertain && !is_known;
     counted.is_reply_withheld &= counted.awaits_reply();
 }
 

@@ -16,7 +16,7 @@ use super::report::Report;
 use super::{both_sides, providers_cover};
 use crate::context::Context;
 use crate::finding::{Finding, FindingType};
-use crate::follow_up::FollowUp;
+use crate::follow_up::{FollowUp, Origin};
 
 /// Gives each exchange its findings, once all reports of a period have been added.
 #[derive(Default)]
@@ -24,6 +24,8 @@ pub struct Claims {
     /// The IDs under which a submitter has corrections that the other side cannot read. That side would pair
     /// the reports differently, so the submitter makes no claim under these, around those days.
     obscured: HashMap<(u32, (bool, String)), DaySet>,
+    /// The IDs that a submitter's corrected reports have had, each with its days and the report's last correction.
+    corrected: HashMap<(u32, (bool, String)), Vec<(Days, u64)>>,
     decided: DecidedUses,
     joined: Joined,
 }
@@ -31,7 +33,20 @@ pub struct Claims {
 impl Claims {
     pub(crate) fn add(&mut self, found: &LedgerRecord, report: &Report, context: &Context) -> Result<()> {
         self.note_obscured(found, report, context);
+        self.note_corrected(report);
         self.decided.add(report)
+    }
+
+    fn note_corrected(&mut self, report: &Report) {
+        if report.corrections.is_empty() {
+            return;
+        }
+
+        for said in report.earlier.iter().chain([&report.said_today()]) {
+            let versions =
+                self.corrected.entry((report.submitter, (report.is_delivery, said.id()))).or_default();
+            versions.push((said.days(), report.last_change()));
+        }
     }
 
     /// Call this after the last report, and before the first exchange is judged.
@@ -101,12 +116,31 @@ impl Claims {
                 continue;
             };
 
-            follow_up.answer(claim, LeafIndex(report.last_change()), UnixMillis(report.corrected_ms));
+            follow_up.answer(claim, &self.origin(claim, report));
             claim.mark_case(&report.cases);
         }
 
         findings.append(&mut claims);
         exchange.findings = findings;
+    }
+
+    /// A bureau causes a claim itself by reporting its half, or by correcting that half or taking it away.
+    fn origin(&self, claim: &Finding, report: &Report) -> Origin {
+        let window = report.days().window(report.is_delivery);
+        let versions = claim.bureau.and_then(|bureau| self.corrected.get(&(bureau, report.id())));
+        let near = versions.into_iter().flatten().filter(|(days, _)| days.touches(window));
+        let caused_by = near.map(|(_, correction)| *correction).chain(claim.other_leaf).max();
+
+        let is_missing = claim.kind() == FindingType::Missing;
+        let due_at = deadlines(report).into_iter().max().filter(|_| is_missing);
+
+        Origin {
+            changed_by: LeafIndex(report.last_change()),
+            changed_at: UnixMillis(report.corrected_ms),
+            caused_by: LeafIndex(caused_by.unwrap_or(report.leaf)),
+            due_at: due_at.unwrap_or_default(),
+            provider: report.stated_provider,
+        }
     }
 
     /// What an exchange's reports claim against each other's sides, as they stand today.

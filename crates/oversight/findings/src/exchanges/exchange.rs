@@ -6,7 +6,7 @@ use muniment_core::UnixMillis;
 use serde::Serialize;
 
 use super::report::{FIELDS, Report, SIDES};
-use crate::finding::Finding;
+use crate::finding::{Duplicate, Finding};
 
 /// How the two sides relate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, prost::Enumeration, Serialize)]
@@ -133,12 +133,25 @@ impl Exchange {
     }
 
     /// The time at which it counts: the start of the earliest of its own reports.
+    ///
+    /// If a pair's use is in question, it is that of the report whose finding counts, so that both are in one period.
+    /// The finding cannot follow the exchange instead, or the other side could move what was established.
     pub fn counted_at(&self) -> UnixMillis {
-        UnixMillis(self.own_reports().iter().map(|report| report.from_ms).min().unwrap_or_default())
+        let reports = self.own_reports();
+        let is_pair = matches!(self.status(), Status::Matched | Status::Mismatched);
+
+        let in_question = reports.iter().filter(|report| is_pair && self.counts_use_in(report));
+        let earliest = || reports.iter().map(|report| report.from_ms).min();
+        UnixMillis(in_question.map(|report| report.from_ms).min().or_else(earliest).unwrap_or_default())
     }
 
-    pub(crate) fn start(&self) -> UnixMillis {
-        UnixMillis(self.reports.iter().map(|report| report.from_ms).min().unwrap_or_default())
+    /// Whether a report has a finding about the use, for which the other half's does not count instead.
+    fn counts_use_in(&self, report: &Report) -> bool {
+        let is_in_other_half =
+            |duplicate: Duplicate| self.reports.iter().any(|half| half.leaf == duplicate.of);
+        let mut own = self.findings.iter().filter(|finding| finding.leaf == report.leaf);
+
+        own.any(|finding| finding.is_about_use() && !finding.duplicate.is_some_and(is_in_other_half))
     }
 
     /// The data set, or empty if no report states it.

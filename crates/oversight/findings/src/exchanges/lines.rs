@@ -59,13 +59,13 @@ impl<'a> Line<'a> {
     pub fn table_cells(&self) -> Vec<String> {
         let reports = self.of_sides(", ", |report| format!("{} by {}", report.leaf, self.submitter(report)));
         let findings = [self.differences(), self.findings(), self.notes()].concat();
-        [&self.head(Some(time(self.exchange.start())))[..], &reports, &[findings.join("; ")]].concat()
+        [&self.head(Some(time(self.exchange.counted_at())))[..], &reports, &[findings.join("; ")]].concat()
     }
 
     /// Its row in a CSV file.
     #[must_use]
     pub fn csv_cells(&self) -> Vec<String> {
-        let at = local(self.exchange.start()).map(|at| at.to_rfc3339_opts(SecondsFormat::Millis, true));
+        let at = local(self.exchange.counted_at()).map(|at| at.to_rfc3339_opts(SecondsFormat::Millis, true));
         let independent = if self.exchange.is_independent() { "yes" } else { "no" }.to_owned();
         [
             &self.head(at)[..],
@@ -107,8 +107,8 @@ impl<'a> Line<'a> {
         ExchangeJson {
             status: exchange.status(),
             kind: if first.is_delivery { "delivery" } else { "access" },
-            occurred_at: utc(exchange.start()),
-            occurred_at_ms: exchange.start().0,
+            occurred_at: utc(exchange.counted_at()),
+            occurred_at_ms: exchange.counted_at().0,
             exchange: &first.exchange,
             provider: &first.parties[0].name,
             consumer: &first.parties[1].name,

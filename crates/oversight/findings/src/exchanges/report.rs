@@ -14,7 +14,7 @@ use super::days::Days;
 use super::said::Said;
 use crate::context::Context;
 use crate::finding::{Finding, FindingType};
-use crate::follow_up::{Case, CaseMark};
+use crate::follow_up::CaseMark;
 use crate::grants::Cited;
 use crate::view::{Remark, View};
 
@@ -134,6 +134,9 @@ pub struct Report {
     /// Whether it is not known to be covered, and cites a grant that the caller may not read.
     #[prost(bool, tag = "23")]
     pub(super) cites_withheld: bool,
+    /// The bureau that owns the provider which it first stated.
+    #[prost(uint32, optional, tag = "24")]
+    pub(super) stated_provider: Option<u32>,
 }
 
 impl Report {
@@ -161,7 +164,8 @@ impl Report {
             is_covered: is_covered(found, view),
             is_failed: current.outcome == Outcome::Failed,
             findings: view.findings.iter().filter(|finding| Self::carries(finding)).cloned().collect(),
-            cases: view.cases.iter().map(Case::mark).collect(),
+            cases: context.case_marks(found),
+            stated_provider: context.stated_provider(found),
             ..Self::default()
         };
 

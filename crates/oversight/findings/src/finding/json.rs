@@ -34,6 +34,8 @@ pub(crate) struct FindingJson<'a> {
     reply: Option<RepliedJson>,
     reply_withheld: bool,
     case: Option<CaseMarkJson>,
+    /// Whether a supervisor's decision is known only from one member's word.
+    closing_withheld: bool,
     changed_by: Option<u64>,
     returns_to: Option<u32>,
     state_uncertain: bool,
@@ -91,6 +93,7 @@ impl Finding {
             reply: reply.map(|reply| RepliedJson { leaf: reply.leaf, text: reply.text }),
             reply_withheld: self.is_reply_withheld,
             case: self.case.map(CaseMark::json),
+            closing_withheld: self.is_closing_withheld,
             changed_by: self.changed_by(),
             returns_to: self.returns_to(),
             state_uncertain: self.is_state_uncertain,

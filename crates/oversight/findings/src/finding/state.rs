@@ -1,13 +1,13 @@
 //! The state of a finding. The software notices; only a person's recorded decision establishes a misuse.
 
 use muniment_core::follow_up::{Answer, FindingType};
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Decided, Finding, LatePaperwork, Ruling};
 use crate::follow_up::Replied;
 
 /// How far a finding has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum State {
@@ -38,7 +38,9 @@ impl State {
 }
 
 /// Why a finding is not open.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration, Serialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration, Serialize, Deserialize,
+)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 #[repr(i32)]
@@ -118,6 +120,11 @@ impl Finding {
         }
     }
 
+    /// Whether a closing gives it its state, whatever the bureau replies.
+    pub(crate) fn is_settled_by_closing(&self) -> bool {
+        matches!(self.reason(), Some(Reason::Upheld | Reason::Dismissed))
+    }
+
     /// Whether the records still show it as they stand today, whatever people have said.
     pub(crate) const fn is_in_the_records(&self) -> bool {
         !self.is_corrected && !self.is_covered_afterwards()
@@ -128,7 +135,8 @@ impl Finding {
     }
 
     /// The record that covered it afterwards, if its submitter was late with it.
-    pub(crate) fn delayed_paperwork(&self) -> Option<LatePaperwork> {
+    #[must_use]
+    pub fn delayed_paperwork(&self) -> Option<LatePaperwork> {
         self.late_paperwork.filter(|paperwork| paperwork.delay_ms > 0)
     }
 

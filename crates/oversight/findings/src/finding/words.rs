@@ -80,6 +80,9 @@ impl Finding {
         parts.extend(self.late_paperwork.map(|paperwork| paperwork.in_words(bureaus)));
         parts.extend(self.last_reply().map(|reply| reply.in_words()));
         parts.extend(self.case.map(CaseMark::in_words));
+        if self.is_closing_withheld {
+            parts.push("a supervisor has closed a withheld case, on one member's word".to_owned());
+        }
 
         parts.extend(self.changed_by().map(|leaf| format!("changed since the decision, by leaf {leaf}")));
         parts.extend(self.duplicate.map(|duplicate| format!("counted with leaf {}", duplicate.of)));

@@ -12,6 +12,7 @@ use muniment_reader::words::time;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use super::effect::{Effect, ReplacedJson, numbers};
 use super::reply::{Reply, ReplyJson, quoted};
 use crate::packed;
 
@@ -48,7 +49,7 @@ impl CaseState {
 #[serde(rename_all = "snake_case")]
 #[repr(i32)]
 pub enum Doubt {
-    /// The supervisor is a party to the record.
+    /// The supervisor is a party to all of the records.
     Party = 0,
     /// It no longer had its role.
     LostRole = 1,
@@ -93,6 +94,8 @@ pub struct Case {
     pub replies: Vec<Arc<Reply>>,
     /// The supervisor's decision.
     pub closing: Option<Closing>,
+    /// What that does to each record. It is empty until the case is [judged](crate::Evaluator::judged_cases).
+    pub effect: Effect,
     text: String,
     pub(super) opened_at: UnixMillis,
     /// The supervisor's own deadline, or 0.
@@ -109,6 +112,7 @@ packed!(Case {
     state,
     replies,
     closing,
+    effect,
     text,
     opened_at,
     due_ms
@@ -151,6 +155,17 @@ pub struct CaseMark {
 }
 
 impl CaseMark {
+    /// Whether its case is still to be decided.
+    pub(crate) fn is_pending(self) -> bool {
+        self.state() != CaseState::Closed
+    }
+
+    /// The mark beside a record to which the supervisor is a party.
+    pub(crate) fn as_party(self) -> Self {
+        let doubt = self.doubt.or_else(|| (!self.is_pending()).then_some(Doubt::Party.into()));
+        Self { doubt, ..self }
+    }
+
     fn stated_outcome(self) -> Option<CaseOutcome> {
         match self.outcome() {
             v1::Result::Upheld => Some(CaseOutcome::Upheld),
@@ -220,6 +235,7 @@ impl Case {
             state: CaseState::Open,
             replies: Vec::new(),
             closing: None,
+            effect: Effect::default(),
             opened_at: stub.accepted_at,
             due_ms: opened.due_ms,
         };
@@ -268,17 +284,23 @@ impl Case {
     }
 
     /// Its ground and closing, unless it is private, open or in doubt.
-    pub(super) fn decided(&self) -> Option<(&CaseGround, &Closing)> {
+    pub(crate) fn decided(&self) -> Option<(&CaseGround, &Closing)> {
         Some((self.ground.as_ref()?, self.closing.as_ref().filter(|closing| closing.doubt.is_none())?))
     }
 
-    /// Whether its closing replaces that of an upheld case, for some record.
-    pub(crate) fn reviews(&self, earlier: &Self) -> bool {
-        let about = |case: &Self| case.ground.as_ref().map(|ground| (ground.bureau, ground.kind));
-        let is_upheld = earlier.decided().is_some_and(|(_, closing)| closing.outcome == v1::Result::Upheld);
-        let shares_record = !self.about.is_disjoint(&earlier.about);
+    /// Whether both are against one bureau, about one type of finding.
+    pub(crate) fn has_subject_of(&self, other: &Self) -> bool {
+        let subject = |case: &Self| case.ground.as_ref().map(|ground| (ground.bureau, ground.kind));
+        subject(self) == subject(other)
+    }
 
-        is_upheld && shares_record && self.leaf != earlier.leaf && about(self) == about(earlier)
+    /// Whether closing it would replace an upheld closing, for some record. Both cases must be judged.
+    pub(crate) fn reviews(&self, earlier: &Self) -> bool {
+        let is_upheld = earlier.decided().is_some_and(|(_, closing)| closing.outcome == v1::Result::Upheld);
+        let would_decide = |leaf| self.about.contains(leaf) && !self.effect.void_for.contains(leaf);
+        let shares_record = earlier.effect.decides.iter().any(would_decide);
+
+        is_upheld && shares_record && !self.is_confidential && self.has_subject_of(earlier)
     }
 
     /// The bureau that it is against.
@@ -306,6 +328,18 @@ impl Case {
         }
     }
 
+    /// The outcome, with all that keeps it from counting.
+    fn result(&self, closing: &Closing) -> String {
+        let result = self.mark().result();
+        let limits = self.effect.in_words();
+
+        if closing.doubt.is_some() || limits.is_empty() {
+            result
+        } else {
+            format!("{result} ({})", limits.join("; "))
+        }
+    }
+
     fn against(&self, bureaus: &Bureaus) -> String {
         let accused = self.accused().map_or_else(|| "nobody".to_owned(), |accused| bureaus.label(accused.0));
         if self.is_confidential { accused + " (confidential)" } else { accused }
@@ -322,7 +356,7 @@ impl Case {
             self.ground.as_ref().map(|ground| ground.kind.label()).unwrap_or_default(),
             self.state.name().to_owned(),
             self.ground.as_ref().map(|ground| time(ground.answer_by)).unwrap_or_default(),
-            self.closing.as_ref().map(|_| self.mark().result()).unwrap_or_default(),
+            self.closing.as_ref().map(|closing| self.result(closing)).unwrap_or_default(),
             self.leaves.iter().map(LeafIndex::to_string).collect::<Vec<_>>().join(" "),
             self.text.clone(),
         ]
@@ -343,7 +377,7 @@ impl Case {
     #[must_use]
     pub fn closing_in_words(&self) -> Option<String> {
         self.closing.as_ref().map(|closing| {
-            format!("{} in leaf {}{}", self.mark().result(), closing.leaf, quoted(&closing.text))
+            format!("{} in leaf {}{}", self.result(closing), closing.leaf, quoted(&closing.text))
         })
     }
 
@@ -362,6 +396,8 @@ impl Case {
             text: &closing.text,
             accepted_at_ms: closing.accepted_at.0,
             only_a_claim: closing.doubt,
+            decides: numbers(&self.effect.decides),
+            replaced: self.effect.replaced_json(),
         });
 
         CaseJson {
@@ -371,13 +407,15 @@ impl Case {
             bureau: self.accused().map(|accused| accused.0),
             bureau_name: self.accused().map(|accused| bureaus.name(accused)),
             r#type: self.ground.as_ref().map(|ground| ground.kind.name()),
-            leaves: self.leaves.iter().map(|leaf| leaf.0).collect(),
+            leaves: numbers(&self.leaves),
+            void_for: numbers(&self.effect.void_for),
             ground: &self.text,
             opened_at_ms: self.opened_at.0,
             answer_by_ms: self.ground.as_ref().map(|ground| ground.answer_by.0),
             due_ms: Some(self.due_ms).filter(|due_ms| *due_ms > 0),
             confidential: self.is_confidential,
             state: self.state,
+            awaits_reply: self.awaits_reply(),
             replies: self.replies.iter().map(|reply| reply.json(bureaus)).collect(),
             closing,
         }
@@ -397,6 +435,8 @@ pub struct CaseJson<'a> {
     #[cfg_attr(feature = "typescript", ts(type = "FindingType | null"))]
     r#type: Option<&'static str>,
     leaves: Vec<u64>,
+    /// Those to which the supervisor is a party. A closing decides nothing for them.
+    void_for: Vec<u64>,
     ground: &'a str,
     opened_at_ms: u64,
     /// The deadline of the accused.
@@ -405,6 +445,7 @@ pub struct CaseJson<'a> {
     due_ms: Option<u64>,
     confidential: bool,
     state: CaseState,
+    awaits_reply: bool,
     replies: Vec<ReplyJson<'a>>,
     closing: Option<ClosingJson<'a>>,
 }
@@ -419,6 +460,9 @@ struct ClosingJson<'a> {
     text: &'a str,
     accepted_at_ms: u64,
     only_a_claim: Option<Doubt>,
+    /// The records for which it is the closing that counts.
+    decides: Vec<u64>,
+    replaced: Vec<ReplacedJson>,
 }
 
 #[derive(Serialize)]

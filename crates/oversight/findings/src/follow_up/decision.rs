@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muniment_core::follow_up::{Answer, FindingType};
-use muniment_core::{LeafIndex, UnixMillis, v1};
+use muniment_core::{LeafIndex, UnixMillis};
 
-use super::{Case, CaseMark, Dismissed, FollowUp, Reply};
+use super::{Case, CaseMark, FollowUp, Reply};
 use crate::finding::{Key, Ruling};
 
 /// An acceptance or a closing, as far as it concerns one record.
@@ -40,7 +40,7 @@ impl FollowUp {
     pub(crate) fn decisions(&self, leaf: LeafIndex, corrections: &[LeafIndex]) -> Vec<Decision> {
         let mut decisions = self.acceptances(leaf, corrections);
         decisions.extend(self.cases_about(leaf).filter_map(|case| Decision::closing(case, corrections)));
-        decisions.extend(self.dismissals.get(&leaf).into_iter().flatten().map(Dismissed::decision));
+        decisions.extend(self.told.get(&leaf).into_iter().flatten().map(|told| told.decision(corrections)));
         decisions.sort_unstable_by_key(|decision| decision.leaf);
 
         // The first report has all other decisions that name its retry.
@@ -90,12 +90,7 @@ impl Decision {
     /// `None` if the case is private, open or in doubt.
     fn closing(case: &Case, corrections: &[LeafIndex]) -> Option<Self> {
         let (ground, closing) = case.decided()?;
-        let ruling = match closing.outcome {
-            v1::Result::Upheld => Ruling::Upheld,
-            v1::Result::PartlyUpheld => Ruling::PartlyUpheld,
-            v1::Result::Dismissed => Ruling::Dismissed,
-            v1::Result::Unspecified => return None,
-        };
+        let ruling = Ruling::of_outcome(closing.outcome)?;
 
         Some(Self {
             kind: ground.kind,
@@ -137,6 +132,6 @@ impl Decision {
 }
 
 /// Those of some corrections that are among a record's references, which ascend.
-fn referred(corrections: &[LeafIndex], references: &[u64]) -> Vec<LeafIndex> {
+pub(super) fn referred(corrections: &[LeafIndex], references: &[u64]) -> Vec<LeafIndex> {
     corrections.iter().copied().filter(|correction| references.binary_search(&correction.0).is_ok()).collect()
 }

@@ -11,14 +11,14 @@ use super::{FollowUp, Reply};
 impl FollowUp {
     /// The leaves that cases and replies name.
     pub(crate) fn named(&self) -> BTreeSet<LeafIndex> {
-        self.replies.keys().chain(self.cases_about.keys()).chain(self.dismissals.keys()).copied().collect()
+        self.replies.keys().chain(self.cases_about.keys()).chain(self.told.keys()).copied().collect()
     }
 
     /// Whether a case or a reply names this leaf.
     pub(crate) fn names(&self, leaf: LeafIndex) -> bool {
         self.replies.contains_key(&leaf)
             || self.cases_about.contains_key(&leaf)
-            || self.dismissals.contains_key(&leaf)
+            || self.told.contains_key(&leaf)
     }
 
     /// The leaves of the cases that were opened at or after a time.
@@ -31,7 +31,7 @@ impl FollowUp {
     pub(crate) fn link(&mut self, retry: LeafIndex, first: LeafIndex) {
         if self.first_reports.insert(retry, first).is_none() {
             self.pass_on_cases(retry, first);
-            self.pass_on_dismissals(retry, first);
+            self.pass_on_told(retry, first);
             self.pass_on_replies(retry, first);
         }
     }
@@ -55,10 +55,10 @@ impl FollowUp {
         }
     }
 
-    fn pass_on_dismissals(&mut self, retry: LeafIndex, first: LeafIndex) {
-        let all = self.dismissals.get(&retry).cloned().unwrap_or_default();
-        for dismissed in all.into_iter().filter(|dismissed| dismissed.kind != FindingType::Form) {
-            self.dismissals.entry(first).or_default().push(dismissed);
+    fn pass_on_told(&mut self, retry: LeafIndex, first: LeafIndex) {
+        let all = self.told.get(&retry).cloned().unwrap_or_default();
+        for told in all.into_iter().filter(|told| told.kind != FindingType::Form) {
+            self.told.entry(first).or_default().push(told);
         }
     }
 

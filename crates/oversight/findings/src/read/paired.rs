@@ -4,7 +4,7 @@
 //! paired, so the view of an ordinary record costs no further call.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use muniment_client::LedgerRecord;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
@@ -14,8 +14,10 @@ use prost::Message as _;
 use super::Evaluator;
 use super::period::start_of;
 use super::same_id::WantedIds;
+use crate::context::closed_case;
 use crate::exchanges::{Claims, Days, Exchange, Pairing, Report, Status, Viewpoint};
 use crate::finding::{Finding, Key, Reason};
+use crate::follow_up::{FollowUp, Reply};
 use crate::view::{Remark, View};
 
 /// What pairing has found out about some reports.
@@ -25,6 +27,8 @@ pub(super) struct Paired {
     findings: BTreeMap<(u64, Key), Vec<u8>>,
     other_halves: BTreeMap<LeafIndex, LeafIndex>,
     covered_by_provider: BTreeSet<u64>,
+    /// The replies for all that answer their `missing` and `differs`, which a view lacks.
+    replies: BTreeMap<u64, Vec<Arc<Reply>>>,
 }
 
 impl Paired {
@@ -42,10 +46,14 @@ impl Paired {
                 *finding = paired;
             }
         }
+
+        view.replies.extend(self.replies.get(&view.leaf.0).into_iter().flatten().cloned());
+        view.replies.sort_unstable_by_key(|reply| reply.leaf);
+        view.replies.dedup_by_key(|reply| reply.leaf);
         view
     }
 
-    fn add(&mut self, exchange: &Exchange, wanted: &BTreeSet<LeafIndex>) {
+    fn add(&mut self, exchange: &Exchange, wanted: &BTreeSet<LeafIndex>, follow_up: &FollowUp) {
         self.covered_by_provider.extend(&exchange.covered_by_provider);
 
         if let (Status::Matched | Status::Mismatched, [one, other]) =
@@ -55,11 +63,14 @@ impl Paired {
             self.other_halves.insert(LeafIndex(other.leaf), LeafIndex(one.leaf));
         }
 
-        for finding in &exchange.findings {
+        for finding in exchange.findings.iter().filter(|finding| wanted.contains(&LeafIndex(finding.leaf))) {
             let leaf = LeafIndex(finding.leaf);
-            if finding.is_about_use() && wanted.contains(&leaf) {
+
+            if finding.is_about_use() {
                 self.findings.insert((finding.leaf, finding.key()), finding.encode_to_vec());
                 self.other_halves.extend(finding.other_leaf.map(|other| (leaf, LeafIndex(other))));
+            } else if let Some(reply) = follow_up.answered_for_all(finding) {
+                self.replies.entry(finding.leaf).or_default().push(Arc::clone(reply));
             }
         }
     }
@@ -81,12 +92,22 @@ impl Evaluator<'_> {
         self.prepare(&records).await?;
 
         let mut wanted = Wanted::default();
+        let mut cases = BTreeSet::new();
         records(&mut |found| {
-            if self.context.view(found).is_in_question() && self.want_id_of(found, &mut wanted.ids) {
+            cases
+                .extend(self.context.cases_shown_with(found).map(|case| case.leaf).chain(closed_case(found)));
+
+            let may_be_answered =
+                self.context.follow_up.may_be_answered_for_all(found.leaf, found.stub.submitter.0);
+            let is_in_question = may_be_answered || self.context.view(found).is_in_question();
+            if is_in_question && self.want_id_of(found, &mut wanted.ids) {
                 wanted.leaves.insert(found.leaf, found.stub.occurred_at.min(found.stub.accepted_at));
+                wanted.may_be_answered_for_all |= may_be_answered;
             }
             Ok(())
         })?;
+
+        Box::pin(self.read_cases(cases)).await?;
         self.paired = Box::pin(self.pair_wanted(&records, &wanted, BTreeSet::new())).await?;
 
         let unpaired = wanted.leaves.iter().filter(|(leaf, _)| self.other_half(**leaf).is_none());
@@ -123,7 +144,7 @@ impl Evaluator<'_> {
             if is_secret { Ok(()) } else { reports.add(found) }
         };
         Box::pin(self.reports_with(&wanted.ids, further, leaves.clone(), &mut add)).await?;
-        if reports.count < 2 {
+        if reports.count < 2 && !wanted.may_be_answered_for_all {
             return Ok(Paired::default());
         }
 
@@ -133,7 +154,7 @@ impl Evaluator<'_> {
         Box::pin(evaluator.pair(reports, &leaves)).await
     }
 
-    fn citizens_bureau(&self) -> Option<BureauNumber> {
+    pub(crate) fn citizens_bureau(&self) -> Option<BureauNumber> {
         self.corrections.submitters.first().copied().map(BureauNumber)
     }
 
@@ -161,7 +182,7 @@ impl Evaluator<'_> {
         })?;
         claims.complete(context)?;
 
-        // The viewpoint only decides about `missing` and `differs`, which a view lacks.
+        // The viewpoint only decides about `missing` and `differs`, of which a view has only the replies.
         let viewpoint = Viewpoint { now: self.now, owns: &|_| true, corrected_at: &BTreeMap::new() };
         let is_for_citizen = self.citizens_bureau().is_some();
 
@@ -176,7 +197,7 @@ impl Evaluator<'_> {
                 });
             }
 
-            paired.add(&exchange, wanted);
+            paired.add(&exchange, wanted, &context.follow_up);
             Ok(())
         })?;
         Ok(paired)
@@ -189,6 +210,8 @@ struct Wanted {
     /// Each with its claimed time, or its acceptance if that is earlier.
     leaves: BTreeMap<LeafIndex, UnixMillis>,
     ids: WantedIds,
+    /// Whether a reply for all may answer one of them. A single report must then be judged too.
+    may_be_answered_for_all: bool,
 }
 
 /// The reports to pair.

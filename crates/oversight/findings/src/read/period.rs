@@ -56,8 +56,7 @@ impl Progress<'_> {
 }
 
 fn is_followed_up(found: &LedgerRecord, context: &Context) -> bool {
-    context.corrections.of(found).next().is_some()
-        || context.follow_up.cases_about(found.leaf).next().is_some()
+    context.corrections.of(found).next().is_some() || context.follow_up.has_case(found.leaf)
 }
 
 impl<'a> Evaluator<'a> {

@@ -55,7 +55,7 @@ impl Evaluator<'_> {
         self.link_leaves(leaves).await
     }
 
-    async fn link_leaves(&mut self, mut leaves: BTreeSet<LeafIndex>) -> Result<()> {
+    pub(crate) async fn link_leaves(&mut self, mut leaves: BTreeSet<LeafIndex>) -> Result<()> {
         leaves.retain(|leaf| self.compared.insert(*leaf));
 
         let mut ids = WantedIds::default();

@@ -19,7 +19,7 @@ use crate::figures::{Audience, Figures, FindingTotalsJson, Section, States, Subj
 use crate::finding::State;
 use crate::read::{Evaluator, Sink};
 use crate::summed;
-use crate::view::{View, Voice};
+use crate::view::{Remark, View, Voice};
 
 /// The default number of terminals from which a certificate counts as shared.
 pub const TERMINALS: u16 = 3;
@@ -72,7 +72,9 @@ impl Sink for Tally {
             self.delays.add(stub.accepted_at.0.saturating_sub(last));
         }
 
-        if let Some(Body::CaseClosed(closed)) = &record.body {
+        if let Some(Body::CaseClosed(closed)) = &record.body
+            && !view.remarks.contains(&Remark::DecidesNothing)
+        {
             *self.cases.entry(closed.result()).or_default() += 1;
         }
 

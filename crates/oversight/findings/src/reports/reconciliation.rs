@@ -33,7 +33,7 @@ pub struct Reconciliation {
     audience: Audience,
     figures: Figures,
     totals: Totals,
-    /// Sorted by start and first leaf.
+    /// Sorted by time and first leaf.
     listed: RefCell<Spool<(u64, u64), Exchange>>,
 }
 
@@ -79,9 +79,9 @@ impl Sink for ExchangeLister<'_> {
 }
 
 impl Exchange {
-    /// Its place in a list: its start, and its first leaf.
+    /// Its place in a list: its time, and its first leaf.
     pub fn sort_key(&self) -> (u64, u64) {
-        (self.start().0, self.first().leaf)
+        (self.counted_at().0, self.first().leaf)
     }
 }
 
@@ -150,7 +150,7 @@ impl Reconciliation {
             not_independent: self.totals.dependent,
             figures: self.figures.json(self.audience, &self.bureaus),
             totals: self.totals.json(&self.bureaus),
-            traffic: self.totals.traffic.json(&self.bureaus),
+            traffic: self.totals.traffic.json(self.audience, &self.bureaus),
             exchanges: Array(&self.listed, &self.bureaus),
         }
     }

@@ -6,7 +6,7 @@ use futures::FutureExt as _;
 use futures::executor::block_on;
 use futures::future::BoxFuture;
 use muniment_client::LedgerRecord;
-use muniment_core::follow_up::Dismissal;
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_findings::Evaluator;
@@ -63,8 +63,11 @@ impl Source for Counting<'_> {
         self.inner.check(request)
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<Option<Dismissal>>> {
-        self.inner.dismissal(closing)
+    fn told_closing(
+        &self,
+        closing: LeafIndex,
+    ) -> BoxFuture<'_, muniment_reader::Result<Option<ToldClosing>>> {
+        self.inner.told_closing(closing)
     }
 
     fn directory(&self) -> BoxFuture<'_, muniment_reader::Result<Directory>> {

@@ -260,3 +260,24 @@ fn the_mark_of_a_moved_finding_is_not_answered() {
     assert!(model.say(&saying(Answer::Accept), &[used], &cleared).is_err());
     assert_eq!(model.say(&saying(Answer::Explain), &[], &Selection::default()), Ok(vec![1]));
 }
+
+#[test]
+fn a_report_s_overview_leaves_out_what_others_have_exchanged_and_says_so() {
+    let (mut model, grant) = granted(json!({}));
+    model.exchange("served", &cites(grant));
+    model.exchange("refused", &json!({"outcome": "OUTCOME_REFUSED"}));
+    model.add(WUHU, &access("provider", "third party", THEN, json!({})));
+
+    let onward = with(cites(grant), json!({"provider": CLINIC, "consumer": PORT}));
+    model.add(BOZHOU, &access("provider", "passed on", THEN, onward));
+
+    for (reader, expected) in [(HEFEI, [3, 1, 1, 1]), (AUDITOR, [3, 2, 1, 0])] {
+        let report = model.reconcile(reader, &DECEMBER);
+        let overview = &report["traffic"]["overview"];
+
+        assert_eq!(
+            ["exchanges", "served", "not_served", "between_others"].map(|name| &overview[name]),
+            expected
+        );
+    }
+}

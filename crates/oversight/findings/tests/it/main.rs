@@ -5,6 +5,7 @@
 
 mod both_sides;
 mod cases;
+mod closings;
 mod corrections;
 mod direct_reads;
 mod follower;
@@ -21,6 +22,7 @@ mod periods;
 mod quotas;
 mod renewals;
 mod replies;
+mod replies_for_all;
 mod retries;
 mod reused_ids;
 mod review;

@@ -11,7 +11,7 @@ use futures::{FutureExt as _, stream};
 use muniment_client::LedgerRecord;
 use muniment_core::contact::Contact;
 use muniment_core::cosignature::CosigningKey;
-use muniment_core::follow_up::Dismissal;
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::founding::{Founder, Founding};
 use muniment_core::keys::SigningKey;
 use muniment_core::leaf::Content;
@@ -30,7 +30,7 @@ use muniment_reader::licence_records::decided_licence;
 use muniment_reader::{Basis, Directory, Source, Visit, VisitWhile};
 use muniment_state_machine::replay::{Deviation, Replay, Submitted};
 use muniment_state_machine::state::StateView;
-use muniment_state_machine::{Leaves, LicenceCorrections, check_access, dismissal, may_read_among};
+use muniment_state_machine::{Leaves, LicenceCorrections, check_access, may_read_among, told_closing};
 use prost::Message as _;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor};
 use serde_json::{Value, json};
@@ -350,8 +350,11 @@ impl Source for Caller<'_> {
         std::future::ready(Ok((self.model.on_check)(response))).boxed()
     }
 
-    fn dismissal(&self, closing: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<Option<Dismissal>>> {
-        let told = dismissal(self, closing, |leaf, _| Ok(!self.shown(self.at(leaf).unwrap()).is_withheld()));
+    fn told_closing(
+        &self,
+        closing: LeafIndex,
+    ) -> BoxFuture<'_, muniment_reader::Result<Option<ToldClosing>>> {
+        let told = self.state.read(|state| told_closing(self, closing, self.bureau, state)).unwrap();
         std::future::ready(Ok(told.unwrap_or_default())).boxed()
     }
 

@@ -158,13 +158,31 @@ fn an_old_exchange_that_is_reported_with_today_s_time_lacks_two_halves_and_can_b
 
 #[test]
 fn halves_on_either_side_of_midnight_count_once_at_the_earlier() {
-    let (mut model, _) = granted(json!({}));
-    model.add(HEFEI, &access("provider", "a", THEN - 1, json!({})));
-    model.add(BOZHOU, &access("consumer", "a", THEN, json!({})));
+    let (mut model, grant) = granted(json!({}));
+    model.add(HEFEI, &access("provider", "a", THEN - 1, cites(grant)));
+    model.add(BOZHOU, &access("consumer", "a", THEN, cites(grant)));
 
     assert_eq!(model.reconcile(AUDITOR, &(THEN - DAY..THEN))["counts"]["matched"], 1);
     assert_eq!(model.reconcile(AUDITOR, &(THEN..THEN + DAY))["counts"]["matched"], 0);
     model.check_split(AUDITOR, &[THEN - DAY, THEN, THEN + DAY]);
+}
+
+#[test]
+fn a_use_at_midnight_and_its_finding_count_on_the_same_day() {
+    for [provided_at, consumed_at] in [[THEN - 3_000, THEN + 3_000], [THEN + 3_000, THEN - 3_000]] {
+        let (mut model, _) = granted(json!({}));
+        model.add(HEFEI, &access("provider", "a", provided_at, json!({})));
+        model.add(BOZHOU, &access("consumer", "a", consumed_at, json!({})));
+
+        for day in [THEN - DAY..THEN, THEN..THEN + DAY] {
+            let report = model.reconcile(AUDITOR, &day);
+            let open = report["states"][0]["open"].as_u64().unwrap_or(0);
+
+            assert_eq!([&report["counts"]["matched"], &report["pilot"]["served_claimed"]], [open; 2]);
+            assert!(list(&report["exchanges"]).iter().all(|line| line["occurred_at_ms"] == consumed_at));
+        }
+        model.check_split(AUDITOR, &[THEN - DAY, THEN, THEN + DAY]);
+    }
 }
 
 #[test]

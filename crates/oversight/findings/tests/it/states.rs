@@ -1,12 +1,13 @@
 //! The table of states, and what becomes of a decision when the records change.
 
+use muniment_core::RulesVersion;
 use serde_json::{Value, json};
 
 use crate::NOW;
 use crate::invariants::Run as _;
 use crate::model::Model;
 use crate::samples::*;
-use crate::situations::{THEN, granted};
+use crate::situations::{THEN, granted, granted_in};
 
 impl Model {
     /// The one finding about the use in a record, as a caller's list has it.
@@ -170,8 +171,9 @@ fn a_dismissal_cannot_be_carried_over_to_another_exchange() {
 }
 
 #[test]
-fn a_provider_is_told_that_it_may_not_read_a_closing() {
-    let (mut model, [_, own]) = uncovered();
+fn a_provider_is_told_that_it_may_not_read_an_older_case_s_closing() {
+    let (mut model, _) = granted_in(Model::under(RulesVersion(5), NOW), json!({}));
+    let own = model.exchange("a", &json!({}));
     assert_eq!(model.finding(HEFEI, own)["state_uncertain"], false);
 
     model.decide(AUDITOR, own, "dismissed");

@@ -2,7 +2,7 @@
 
 use futures::executor::block_on;
 use muniment_core::tag::TagKeys;
-use muniment_core::{BureauNumber, LeafIndex, Suite, UnixMillis};
+use muniment_core::{BureauNumber, LeafIndex, RulesVersion, Suite, UnixMillis};
 use muniment_findings::citizen::Usage;
 use muniment_findings::reports::{Effectiveness, Listed, Reconciliation};
 use muniment_findings::{By, FindingType, State, Table, Waiting};
@@ -13,11 +13,16 @@ use crate::NOW;
 use crate::invariants::Run as _;
 use crate::model::Model;
 use crate::samples::*;
-use crate::situations::{THEN, granted};
+use crate::situations::{THEN, granted, granted_in};
+
+/// A ledger under whose rules a provider learns only of dismissals.
+fn under_older_rules() -> Model {
+    granted_in(Model::under(RulesVersion(5), NOW), json!({})).0
+}
 
 /// One use that Bozhou accepted and a supervisor dismissed, and one that was reported after that.
 fn dismissed() -> Model {
-    let (mut model, _) = granted(json!({}));
+    let mut model = under_older_rules();
     model.later = 0;
 
     let tagged = json!({"subject_tags": ["AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="]});
@@ -58,7 +63,7 @@ fn reports_count_them_and_say_once_whom_to_ask() {
 
 #[test]
 fn the_watcher_keeps_them_apart() {
-    let (mut model, _) = granted(json!({}));
+    let mut model = under_older_rules();
     model.later = 0;
     let used = model.add(HEFEI, &access("provider", "a", NOW, json!({})));
     model.decide(AUDITOR, used, "upheld");
@@ -123,19 +128,20 @@ fn a_provider_and_its_citizen_learn_that_an_accepted_finding_was_dismissed() {
 }
 
 #[test]
-fn a_member_tells_only_of_dismissals_and_only_for_records_that_the_caller_reads() {
+fn a_member_tells_only_of_the_records_that_concern_the_caller() {
     let (mut model, claim) = Model::claimed();
     let foreign = model.add(BOZHOU, &access("consumer", "b", THEN, json!({"provider": "org:elsewhere"})));
 
     for (leaves, outcome, expected) in [
         (&[claim, foreign][..], "dismissed", Some(vec![LeafIndex(claim)])),
         (&[foreign], "dismissed", None),
-        (&[claim], "upheld", None),
+        (&[claim, foreign], "upheld", Some(vec![LeafIndex(claim)])),
+        (&[foreign], "upheld", None),
     ] {
         let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", leaves));
         let closing = model.add(AUDITOR, &closing(NOW, case, outcome, &[]));
 
-        let told = block_on(model.caller(HEFEI).dismissal(LeafIndex(closing))).unwrap();
-        assert_eq!(told.map(|dismissal| dismissal.leaves), expected, "{leaves:?} {outcome}");
+        let told = block_on(model.caller(HEFEI).told_closing(LeafIndex(closing))).unwrap();
+        assert_eq!(told.map(|told| told.leaves), expected, "{leaves:?} {outcome}");
     }
 }

@@ -211,15 +211,19 @@ fn finding_type(label: &str) -> Option<FindingType> {
     FindingType::ALL.into_iter().find(|kind| kind.label() == label)
 }
 
-/// The findings that a closing dismisses, without its reasons.
+/// What a bureau learns of a closing that it may not read. It has neither the reasons nor the replies.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Dismissal {
+pub struct ToldClosing {
     /// The accused.
     pub bureau: BureauNumber,
     /// The type of the findings.
     pub kind: FindingType,
-    /// Their records.
+    /// The supervisor's decision.
+    pub outcome: crate::v1::Result,
+    /// The records about which the bureau may learn it.
     pub leaves: Vec<LeafIndex>,
+    /// The corrections that it includes, unless it is a dismissal.
+    pub corrections: Vec<LeafIndex>,
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::LedgerRecord;
-use muniment_core::follow_up::Dismissal;
+use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Question, Record};
 use muniment_core::{Kind, LeafIndex};
@@ -42,7 +42,7 @@ pub(super) fn named_by(found: &LedgerRecord) -> Vec<LeafIndex> {
 
 impl Batch<'_> {
     /// Asks a member which records the withheld closings are about.
-    pub(super) async fn read_dismissals(&mut self) -> Result<()> {
+    pub(super) async fn read_told_closings(&mut self) -> Result<()> {
         let mut closings = std::mem::take(&mut self.pending.withheld_closings);
         if std::mem::take(&mut self.memory.state.must_check_closings) {
             self.memory.rows.records(&Shelf::FollowUp.key(&[]), &mut |found| {
@@ -53,16 +53,16 @@ impl Batch<'_> {
         }
 
         let ledger = self.scene.ledger;
-        let ask = |closing| async move { Ok::<_, Error>((closing, ledger.dismissal(closing).await?)) };
+        let ask = |closing| async move { Ok::<_, Error>((closing, ledger.told_closing(closing).await?)) };
         let mut responses = stream::iter(closings).map(ask).buffered(CONCURRENCY).boxed();
 
         while let Some((closing, told)) = responses.try_next().await? {
-            let key = Shelf::Dismissals.key(&[closing.0]);
-            let known: Option<Dismissal> = self.memory.rows.get(&key)?;
+            let key = Shelf::ToldClosings.key(&[closing.0]);
+            let known: Option<ToldClosing> = self.memory.rows.get(&key)?;
 
-            if let Some(dismissal) = told.filter(|told| known.as_ref() != Some(told)) {
-                self.pending.named.extend(dismissal.leaves.iter().filter(|leaf| **leaf < closing));
-                self.memory.rows.put(key, &dismissal);
+            if let Some(told) = told.filter(|told| known.as_ref() != Some(told)) {
+                self.pending.named.extend(told.leaves.iter().filter(|leaf| **leaf < closing));
+                self.memory.rows.put(key, &told);
             }
         }
         Ok(())

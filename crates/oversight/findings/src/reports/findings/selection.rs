@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use muniment_core::BureauNumber;
 
-use crate::finding::{Finding, FindingType, State};
+use crate::finding::{Finding, FindingType, Reason, State};
 
-/// Which findings are listed. All conditions must hold, and an empty list is no condition.
+/// Which findings are listed. All conditions must hold, and an empty list is no condition. The bureau 0
+/// selects the findings that have none.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
     /// The bureau that they concern.
@@ -16,12 +17,18 @@ pub struct Selection {
     pub inbox_of: Option<BureauNumber>,
     /// The bureau whose data or licence another has used.
     pub data_of: Option<BureauNumber>,
-    /// The other bureau on whose word they rest. 0 selects the findings that have none.
+    /// The other bureau on whose word they rest.
     pub claimant: Option<BureauNumber>,
+    /// The bureau whose late paperwork has covered the use.
+    pub late_by: Option<BureauNumber>,
     /// Their types.
     pub types: Vec<FindingType>,
     /// Their states. These select a flaw of form only if its type is named.
     pub states: Vec<State>,
+    /// The reason for their state.
+    pub reason: Option<Reason>,
+    /// Whether a use that both sides report is selected only once, as totals count it.
+    pub once: bool,
     /// Whether only those that await a reply are selected.
     pub unanswered: bool,
     /// Whether only those that have changed since their decision are selected.
@@ -35,8 +42,9 @@ impl Selection {
     pub fn has(&self, finding: &Finding) -> bool {
         let has_type = self.types.is_empty() || self.types.contains(&finding.kind());
         let has_leaf = self.leaves.is_empty() || self.leaves.contains(&finding.leaf);
+        let is_repeated = self.once && finding.duplicate.is_some();
 
-        has_type && has_leaf && self.has_bureaus(finding) && self.has_progress(finding)
+        has_type && has_leaf && !is_repeated && self.has_bureaus(finding) && self.has_progress(finding)
     }
 
     /// Whether a finding has returned to the selected inbox.
@@ -45,20 +53,26 @@ impl Selection {
     }
 
     fn has_bureaus(&self, finding: &Finding) -> bool {
-        let matches =
-            |wanted: Option<BureauNumber>, found| wanted.is_none_or(|wanted| found == Some(wanted.0));
+        let matches = |wanted: Option<BureauNumber>, found: Option<u32>| {
+            wanted.is_none_or(|wanted| found.unwrap_or(0) == wanted.0)
+        };
         let is_in_inbox = matches(self.inbox_of, finding.bureau) || self.has_returned(finding);
 
         is_in_inbox
             && matches(self.bureau, finding.bureau)
             && matches(self.data_of, finding.provider)
-            && matches(self.claimant, finding.claimant.or(Some(0)))
+            && matches(self.claimant, finding.claimant)
+            && matches(self.late_by, finding.delayed_paperwork().map(|paperwork| paperwork.bureau))
     }
 
     fn has_progress(&self, finding: &Finding) -> bool {
         let is_unwanted_form = finding.kind() == FindingType::Form && self.types.is_empty();
         let has_state = self.states.is_empty() || self.states.contains(&finding.state()) && !is_unwanted_form;
+        let has_reason = self.reason.is_none() || finding.reason() == self.reason;
 
-        has_state && (!self.unanswered || finding.awaits_reply()) && (!self.changed || finding.is_changed())
+        has_state
+            && has_reason
+            && (!self.unanswered || finding.awaits_reply())
+            && (!self.changed || finding.is_changed())
     }
 }

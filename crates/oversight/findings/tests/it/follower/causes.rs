@@ -123,7 +123,7 @@ fn a_reply_for_all() {
     let (mut model, grant, _) = with_single(json!({}), json!({}));
     let last = model.add(HEFEI, &access("provider", "b", EARLIER + 5 * DAY, cites(grant)));
     check(Cause::ReplyForAll, BOZHOU, model, |model| {
-        model.add(BOZHOU, &reply(NOW, "deny-all missing", last, &[]))
+        model.add(BOZHOU, &reply(model.now + model.later, "deny-all missing", last, &[]))
     });
 }
 
