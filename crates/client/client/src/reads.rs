@@ -87,8 +87,8 @@ impl Client {
         let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
             ledger.get_record(request).await
         });
-        let Reply { response, member } = reply.await?;
-        self.header(CALL, &member.address, response.header)?;
+        let Reply { mut response, member } = reply.await?;
+        self.header(CALL, &member.address, response.header.take())?;
 
         Ok(told_closing(response))
     }

@@ -1,5 +1,6 @@
 //! The console's server: who may do what, and that each write is recorded once.
 
+mod agreement;
 mod county;
 mod floods;
 mod person;

@@ -399,7 +399,10 @@ type GetRecordResponse struct {
 	Proof *InclusionProof `protobuf:"bytes,3,opt,name=proof,proto3" json:"proof,omitempty"`
 	// Present if the record dismisses a case about records that the caller may read, even if it is withheld.
 	// Absent for a private or confidential case.
-	Dismissal     *Dismissal `protobuf:"bytes,4,opt,name=dismissal,proto3" json:"dismissal,omitempty"`
+	Dismissal *Dismissal `protobuf:"bytes,4,opt,name=dismissal,proto3" json:"dismissal,omitempty"`
+	// Present if the record upholds a case, wholly or partly, about uses of the caller's data sets or licences, even
+	// if it is withheld. Absent for a private or confidential case, and for one from before rules version 6.
+	Upholding     *Upholding `protobuf:"bytes,5,opt,name=upholding,proto3" json:"upholding,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -458,6 +461,13 @@ func (x *GetRecordResponse) GetProof() *InclusionProof {
 func (x *GetRecordResponse) GetDismissal() *Dismissal {
 	if x != nil {
 		return x.Dismissal
+	}
+	return nil
+}
+
+func (x *GetRecordResponse) GetUpholding() *Upholding {
+	if x != nil {
+		return x.Upholding
 	}
 	return nil
 }
@@ -526,6 +536,88 @@ func (x *Dismissal) GetLeaves() []uint64 {
 	return nil
 }
 
+// One node's word on which findings a closing upholds. It is not signed, and gives no reasons.
+type Upholding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of the bureau that the case was against.
+	Bureau uint32 `protobuf:"varint,1,opt,name=bureau,proto3" json:"bureau,omitempty"`
+	// The type of finding, such as `outside_grant`.
+	FindingType string `protobuf:"bytes,2,opt,name=finding_type,json=findingType,proto3" json:"finding_type,omitempty"`
+	// Those of the case's records that are about the caller's data sets or licences.
+	Leaves []uint64 `protobuf:"varint,3,rep,packed,name=leaves,proto3" json:"leaves,omitempty"`
+	// The corrections that the closing includes, as far as the caller may read them.
+	Corrections []uint64 `protobuf:"varint,4,rep,packed,name=corrections,proto3" json:"corrections,omitempty"`
+	// Whether the case is only partly upheld.
+	Partly        bool `protobuf:"varint,5,opt,name=partly,proto3" json:"partly,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Upholding) Reset() {
+	*x = Upholding{}
+	mi := &file_muniment_v1_read_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Upholding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Upholding) ProtoMessage() {}
+
+func (x *Upholding) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_read_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Upholding.ProtoReflect.Descriptor instead.
+func (*Upholding) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Upholding) GetBureau() uint32 {
+	if x != nil {
+		return x.Bureau
+	}
+	return 0
+}
+
+func (x *Upholding) GetFindingType() string {
+	if x != nil {
+		return x.FindingType
+	}
+	return ""
+}
+
+func (x *Upholding) GetLeaves() []uint64 {
+	if x != nil {
+		return x.Leaves
+	}
+	return nil
+}
+
+func (x *Upholding) GetCorrections() []uint64 {
+	if x != nil {
+		return x.Corrections
+	}
+	return nil
+}
+
+func (x *Upholding) GetPartly() bool {
+	if x != nil {
+		return x.Partly
+	}
+	return false
+}
+
 // Selects the leaves that meet all conditions. It filters only by the fields of the stub. To search by index
 // terms (data set, authorisation, subject tag and so on), with proof that nothing is missing, use `Query`.
 type RecordFilter struct {
@@ -552,7 +644,7 @@ type RecordFilter struct {
 
 func (x *RecordFilter) Reset() {
 	*x = RecordFilter{}
-	mi := &file_muniment_v1_read_proto_msgTypes[5]
+	mi := &file_muniment_v1_read_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -564,7 +656,7 @@ func (x *RecordFilter) String() string {
 func (*RecordFilter) ProtoMessage() {}
 
 func (x *RecordFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[5]
+	mi := &file_muniment_v1_read_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -577,7 +669,7 @@ func (x *RecordFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFilter.ProtoReflect.Descriptor instead.
 func (*RecordFilter) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{5}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RecordFilter) GetSubmitter() uint32 {
@@ -657,7 +749,7 @@ type ListRecordsRequest struct {
 
 func (x *ListRecordsRequest) Reset() {
 	*x = ListRecordsRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[6]
+	mi := &file_muniment_v1_read_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +761,7 @@ func (x *ListRecordsRequest) String() string {
 func (*ListRecordsRequest) ProtoMessage() {}
 
 func (x *ListRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[6]
+	mi := &file_muniment_v1_read_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +774,7 @@ func (x *ListRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRecordsRequest.ProtoReflect.Descriptor instead.
 func (*ListRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{6}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListRecordsRequest) GetFromLeaf() uint64 {
@@ -754,7 +846,7 @@ type ListRecordsResponse struct {
 
 func (x *ListRecordsResponse) Reset() {
 	*x = ListRecordsResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[7]
+	mi := &file_muniment_v1_read_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +858,7 @@ func (x *ListRecordsResponse) String() string {
 func (*ListRecordsResponse) ProtoMessage() {}
 
 func (x *ListRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[7]
+	mi := &file_muniment_v1_read_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +871,7 @@ func (x *ListRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRecordsResponse.ProtoReflect.Descriptor instead.
 func (*ListRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{7}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListRecordsResponse) GetHeader() *ResponseHeader {
@@ -835,7 +927,7 @@ type WatchRecordsRequest struct {
 
 func (x *WatchRecordsRequest) Reset() {
 	*x = WatchRecordsRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[8]
+	mi := &file_muniment_v1_read_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -847,7 +939,7 @@ func (x *WatchRecordsRequest) String() string {
 func (*WatchRecordsRequest) ProtoMessage() {}
 
 func (x *WatchRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[8]
+	mi := &file_muniment_v1_read_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -860,7 +952,7 @@ func (x *WatchRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRecordsRequest.ProtoReflect.Descriptor instead.
 func (*WatchRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{8}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *WatchRecordsRequest) GetFromLeaf() uint64 {
@@ -906,7 +998,7 @@ type WatchRecordsResponse struct {
 
 func (x *WatchRecordsResponse) Reset() {
 	*x = WatchRecordsResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[9]
+	mi := &file_muniment_v1_read_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -918,7 +1010,7 @@ func (x *WatchRecordsResponse) String() string {
 func (*WatchRecordsResponse) ProtoMessage() {}
 
 func (x *WatchRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[9]
+	mi := &file_muniment_v1_read_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -931,7 +1023,7 @@ func (x *WatchRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRecordsResponse.ProtoReflect.Descriptor instead.
 func (*WatchRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{9}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *WatchRecordsResponse) GetHeader() *ResponseHeader {
@@ -980,7 +1072,7 @@ type GetStatisticsRequest struct {
 
 func (x *GetStatisticsRequest) Reset() {
 	*x = GetStatisticsRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[10]
+	mi := &file_muniment_v1_read_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1084,7 @@ func (x *GetStatisticsRequest) String() string {
 func (*GetStatisticsRequest) ProtoMessage() {}
 
 func (x *GetStatisticsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[10]
+	mi := &file_muniment_v1_read_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1097,7 @@ func (x *GetStatisticsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatisticsRequest.ProtoReflect.Descriptor instead.
 func (*GetStatisticsRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{10}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetStatisticsRequest) GetStaleOk() *StaleOk {
@@ -1037,7 +1129,7 @@ type GetStatisticsResponse struct {
 
 func (x *GetStatisticsResponse) Reset() {
 	*x = GetStatisticsResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[11]
+	mi := &file_muniment_v1_read_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1141,7 @@ func (x *GetStatisticsResponse) String() string {
 func (*GetStatisticsResponse) ProtoMessage() {}
 
 func (x *GetStatisticsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[11]
+	mi := &file_muniment_v1_read_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1154,7 @@ func (x *GetStatisticsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatisticsResponse.ProtoReflect.Descriptor instead.
 func (*GetStatisticsResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{11}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetStatisticsResponse) GetHeader() *ResponseHeader {
@@ -1123,7 +1215,7 @@ type DayCount struct {
 
 func (x *DayCount) Reset() {
 	*x = DayCount{}
-	mi := &file_muniment_v1_read_proto_msgTypes[12]
+	mi := &file_muniment_v1_read_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1135,7 +1227,7 @@ func (x *DayCount) String() string {
 func (*DayCount) ProtoMessage() {}
 
 func (x *DayCount) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[12]
+	mi := &file_muniment_v1_read_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +1240,7 @@ func (x *DayCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DayCount.ProtoReflect.Descriptor instead.
 func (*DayCount) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{12}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DayCount) GetDayMs() uint64 {
@@ -1185,7 +1277,7 @@ type KindCount struct {
 
 func (x *KindCount) Reset() {
 	*x = KindCount{}
-	mi := &file_muniment_v1_read_proto_msgTypes[13]
+	mi := &file_muniment_v1_read_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1289,7 @@ func (x *KindCount) String() string {
 func (*KindCount) ProtoMessage() {}
 
 func (x *KindCount) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[13]
+	mi := &file_muniment_v1_read_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1302,7 @@ func (x *KindCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindCount.ProtoReflect.Descriptor instead.
 func (*KindCount) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{13}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *KindCount) GetKind() Kind {
@@ -1240,7 +1332,7 @@ type FlagCount struct {
 
 func (x *FlagCount) Reset() {
 	*x = FlagCount{}
-	mi := &file_muniment_v1_read_proto_msgTypes[14]
+	mi := &file_muniment_v1_read_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1252,7 +1344,7 @@ func (x *FlagCount) String() string {
 func (*FlagCount) ProtoMessage() {}
 
 func (x *FlagCount) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[14]
+	mi := &file_muniment_v1_read_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1265,7 +1357,7 @@ func (x *FlagCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FlagCount.ProtoReflect.Descriptor instead.
 func (*FlagCount) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{14}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FlagCount) GetFlag() Flag {
@@ -1295,7 +1387,7 @@ type SubmitterCount struct {
 
 func (x *SubmitterCount) Reset() {
 	*x = SubmitterCount{}
-	mi := &file_muniment_v1_read_proto_msgTypes[15]
+	mi := &file_muniment_v1_read_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1307,7 +1399,7 @@ func (x *SubmitterCount) String() string {
 func (*SubmitterCount) ProtoMessage() {}
 
 func (x *SubmitterCount) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[15]
+	mi := &file_muniment_v1_read_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1320,7 +1412,7 @@ func (x *SubmitterCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitterCount.ProtoReflect.Descriptor instead.
 func (*SubmitterCount) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{15}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SubmitterCount) GetSubmitter() uint32 {
@@ -1356,7 +1448,7 @@ type GetAuthorisationRequest struct {
 
 func (x *GetAuthorisationRequest) Reset() {
 	*x = GetAuthorisationRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[16]
+	mi := &file_muniment_v1_read_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1368,7 +1460,7 @@ func (x *GetAuthorisationRequest) String() string {
 func (*GetAuthorisationRequest) ProtoMessage() {}
 
 func (x *GetAuthorisationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[16]
+	mi := &file_muniment_v1_read_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1381,7 +1473,7 @@ func (x *GetAuthorisationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuthorisationRequest.ProtoReflect.Descriptor instead.
 func (*GetAuthorisationRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{16}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetAuthorisationRequest) GetLeafIndex() uint64 {
@@ -1428,7 +1520,7 @@ type GetAuthorisationResponse struct {
 
 func (x *GetAuthorisationResponse) Reset() {
 	*x = GetAuthorisationResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[17]
+	mi := &file_muniment_v1_read_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1532,7 @@ func (x *GetAuthorisationResponse) String() string {
 func (*GetAuthorisationResponse) ProtoMessage() {}
 
 func (x *GetAuthorisationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[17]
+	mi := &file_muniment_v1_read_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1545,7 @@ func (x *GetAuthorisationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAuthorisationResponse.ProtoReflect.Descriptor instead.
 func (*GetAuthorisationResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{17}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetAuthorisationResponse) GetHeader() *ResponseHeader {
@@ -1506,7 +1598,7 @@ type AuthorisationState struct {
 
 func (x *AuthorisationState) Reset() {
 	*x = AuthorisationState{}
-	mi := &file_muniment_v1_read_proto_msgTypes[18]
+	mi := &file_muniment_v1_read_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1518,7 +1610,7 @@ func (x *AuthorisationState) String() string {
 func (*AuthorisationState) ProtoMessage() {}
 
 func (x *AuthorisationState) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[18]
+	mi := &file_muniment_v1_read_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1531,7 +1623,7 @@ func (x *AuthorisationState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorisationState.ProtoReflect.Descriptor instead.
 func (*AuthorisationState) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{18}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AuthorisationState) GetLeafIndex() uint64 {
@@ -1624,7 +1716,7 @@ type AuthorisationVersion struct {
 
 func (x *AuthorisationVersion) Reset() {
 	*x = AuthorisationVersion{}
-	mi := &file_muniment_v1_read_proto_msgTypes[19]
+	mi := &file_muniment_v1_read_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1636,7 +1728,7 @@ func (x *AuthorisationVersion) String() string {
 func (*AuthorisationVersion) ProtoMessage() {}
 
 func (x *AuthorisationVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[19]
+	mi := &file_muniment_v1_read_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1649,7 +1741,7 @@ func (x *AuthorisationVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorisationVersion.ProtoReflect.Descriptor instead.
 func (*AuthorisationVersion) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{19}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AuthorisationVersion) GetLeafIndex() uint64 {
@@ -1728,7 +1820,7 @@ type Suspension struct {
 
 func (x *Suspension) Reset() {
 	*x = Suspension{}
-	mi := &file_muniment_v1_read_proto_msgTypes[20]
+	mi := &file_muniment_v1_read_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1832,7 @@ func (x *Suspension) String() string {
 func (*Suspension) ProtoMessage() {}
 
 func (x *Suspension) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[20]
+	mi := &file_muniment_v1_read_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1845,7 @@ func (x *Suspension) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Suspension.ProtoReflect.Descriptor instead.
 func (*Suspension) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{20}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Suspension) GetLeafIndex() uint64 {
@@ -1783,7 +1875,7 @@ type GetBureauRequest struct {
 
 func (x *GetBureauRequest) Reset() {
 	*x = GetBureauRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[21]
+	mi := &file_muniment_v1_read_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1795,7 +1887,7 @@ func (x *GetBureauRequest) String() string {
 func (*GetBureauRequest) ProtoMessage() {}
 
 func (x *GetBureauRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[21]
+	mi := &file_muniment_v1_read_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1808,7 +1900,7 @@ func (x *GetBureauRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBureauRequest.ProtoReflect.Descriptor instead.
 func (*GetBureauRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{21}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetBureauRequest) GetNumber() uint32 {
@@ -1848,7 +1940,7 @@ type GetBureauResponse struct {
 
 func (x *GetBureauResponse) Reset() {
 	*x = GetBureauResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[22]
+	mi := &file_muniment_v1_read_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1860,7 +1952,7 @@ func (x *GetBureauResponse) String() string {
 func (*GetBureauResponse) ProtoMessage() {}
 
 func (x *GetBureauResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[22]
+	mi := &file_muniment_v1_read_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1873,7 +1965,7 @@ func (x *GetBureauResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBureauResponse.ProtoReflect.Descriptor instead.
 func (*GetBureauResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{22}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetBureauResponse) GetHeader() *ResponseHeader {
@@ -1936,7 +2028,7 @@ type ListProposalsRequest struct {
 
 func (x *ListProposalsRequest) Reset() {
 	*x = ListProposalsRequest{}
-	mi := &file_muniment_v1_read_proto_msgTypes[23]
+	mi := &file_muniment_v1_read_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1948,7 +2040,7 @@ func (x *ListProposalsRequest) String() string {
 func (*ListProposalsRequest) ProtoMessage() {}
 
 func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[23]
+	mi := &file_muniment_v1_read_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2053,7 @@ func (x *ListProposalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsRequest.ProtoReflect.Descriptor instead.
 func (*ListProposalsRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{23}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListProposalsRequest) GetStaleOk() *StaleOk {
@@ -1986,7 +2078,7 @@ type ListProposalsResponse struct {
 
 func (x *ListProposalsResponse) Reset() {
 	*x = ListProposalsResponse{}
-	mi := &file_muniment_v1_read_proto_msgTypes[24]
+	mi := &file_muniment_v1_read_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1998,7 +2090,7 @@ func (x *ListProposalsResponse) String() string {
 func (*ListProposalsResponse) ProtoMessage() {}
 
 func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[24]
+	mi := &file_muniment_v1_read_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,7 +2103,7 @@ func (x *ListProposalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListProposalsResponse.ProtoReflect.Descriptor instead.
 func (*ListProposalsResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{24}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListProposalsResponse) GetHeader() *ResponseHeader {
@@ -2050,7 +2142,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_muniment_v1_read_proto_msgTypes[25]
+	mi := &file_muniment_v1_read_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2062,7 +2154,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[25]
+	mi := &file_muniment_v1_read_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2075,7 +2167,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{25}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Proposal) GetApprovals() []*Approval {
@@ -2107,7 +2199,7 @@ type Approval struct {
 
 func (x *Approval) Reset() {
 	*x = Approval{}
-	mi := &file_muniment_v1_read_proto_msgTypes[26]
+	mi := &file_muniment_v1_read_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2119,7 +2211,7 @@ func (x *Approval) String() string {
 func (*Approval) ProtoMessage() {}
 
 func (x *Approval) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_read_proto_msgTypes[26]
+	mi := &file_muniment_v1_read_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2132,7 +2224,7 @@ func (x *Approval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Approval.ProtoReflect.Descriptor instead.
 func (*Approval) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_read_proto_rawDescGZIP(), []int{26}
+	return file_muniment_v1_read_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Approval) GetBureau() uint32 {
@@ -2192,16 +2284,23 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"\x06decode\x18\x04 \x01(\bR\x06decode\x12\x14\n" +
 	"\x05prove\x18\x05 \x01(\bR\x05prove\x12/\n" +
 	"\bstale_ok\x18\x06 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOkB\x06\n" +
-	"\x04name\"\xe4\x01\n" +
+	"\x04name\"\x9a\x02\n" +
 	"\x11GetRecordResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x121\n" +
 	"\x06record\x18\x02 \x01(\v2\x19.muniment.v1.StoredRecordR\x06record\x121\n" +
 	"\x05proof\x18\x03 \x01(\v2\x1b.muniment.v1.InclusionProofR\x05proof\x124\n" +
-	"\tdismissal\x18\x04 \x01(\v2\x16.muniment.v1.DismissalR\tdismissal\"^\n" +
+	"\tdismissal\x18\x04 \x01(\v2\x16.muniment.v1.DismissalR\tdismissal\x124\n" +
+	"\tupholding\x18\x05 \x01(\v2\x16.muniment.v1.UpholdingR\tupholding\"^\n" +
 	"\tDismissal\x12\x16\n" +
 	"\x06bureau\x18\x01 \x01(\rR\x06bureau\x12!\n" +
 	"\ffinding_type\x18\x02 \x01(\tR\vfindingType\x12\x16\n" +
-	"\x06leaves\x18\x03 \x03(\x04R\x06leaves\"\xb4\x02\n" +
+	"\x06leaves\x18\x03 \x03(\x04R\x06leaves\"\x98\x01\n" +
+	"\tUpholding\x12\x16\n" +
+	"\x06bureau\x18\x01 \x01(\rR\x06bureau\x12!\n" +
+	"\ffinding_type\x18\x02 \x01(\tR\vfindingType\x12\x16\n" +
+	"\x06leaves\x18\x03 \x03(\x04R\x06leaves\x12 \n" +
+	"\vcorrections\x18\x04 \x03(\x04R\vcorrections\x12\x16\n" +
+	"\x06partly\x18\x05 \x01(\bR\x06partly\"\xb4\x02\n" +
 	"\fRecordFilter\x12!\n" +
 	"\tsubmitter\x18\x01 \x01(\rH\x00R\tsubmitter\x88\x01\x01\x12'\n" +
 	"\x05kinds\x18\x02 \x03(\x0e2\x11.muniment.v1.KindR\x05kinds\x12\x1b\n" +
@@ -2340,95 +2439,97 @@ func file_muniment_v1_read_proto_rawDescGZIP() []byte {
 	return file_muniment_v1_read_proto_rawDescData
 }
 
-var file_muniment_v1_read_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_muniment_v1_read_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_muniment_v1_read_proto_goTypes = []any{
 	(*StoredRecord)(nil),             // 0: muniment.v1.StoredRecord
 	(*SubmissionName)(nil),           // 1: muniment.v1.SubmissionName
 	(*GetRecordRequest)(nil),         // 2: muniment.v1.GetRecordRequest
 	(*GetRecordResponse)(nil),        // 3: muniment.v1.GetRecordResponse
 	(*Dismissal)(nil),                // 4: muniment.v1.Dismissal
-	(*RecordFilter)(nil),             // 5: muniment.v1.RecordFilter
-	(*ListRecordsRequest)(nil),       // 6: muniment.v1.ListRecordsRequest
-	(*ListRecordsResponse)(nil),      // 7: muniment.v1.ListRecordsResponse
-	(*WatchRecordsRequest)(nil),      // 8: muniment.v1.WatchRecordsRequest
-	(*WatchRecordsResponse)(nil),     // 9: muniment.v1.WatchRecordsResponse
-	(*GetStatisticsRequest)(nil),     // 10: muniment.v1.GetStatisticsRequest
-	(*GetStatisticsResponse)(nil),    // 11: muniment.v1.GetStatisticsResponse
-	(*DayCount)(nil),                 // 12: muniment.v1.DayCount
-	(*KindCount)(nil),                // 13: muniment.v1.KindCount
-	(*FlagCount)(nil),                // 14: muniment.v1.FlagCount
-	(*SubmitterCount)(nil),           // 15: muniment.v1.SubmitterCount
-	(*GetAuthorisationRequest)(nil),  // 16: muniment.v1.GetAuthorisationRequest
-	(*GetAuthorisationResponse)(nil), // 17: muniment.v1.GetAuthorisationResponse
-	(*AuthorisationState)(nil),       // 18: muniment.v1.AuthorisationState
-	(*AuthorisationVersion)(nil),     // 19: muniment.v1.AuthorisationVersion
-	(*Suspension)(nil),               // 20: muniment.v1.Suspension
-	(*GetBureauRequest)(nil),         // 21: muniment.v1.GetBureauRequest
-	(*GetBureauResponse)(nil),        // 22: muniment.v1.GetBureauResponse
-	(*ListProposalsRequest)(nil),     // 23: muniment.v1.ListProposalsRequest
-	(*ListProposalsResponse)(nil),    // 24: muniment.v1.ListProposalsResponse
-	(*Proposal)(nil),                 // 25: muniment.v1.Proposal
-	(*Approval)(nil),                 // 26: muniment.v1.Approval
-	(Kind)(0),                        // 27: muniment.v1.Kind
-	(*Verdict)(nil),                  // 28: muniment.v1.Verdict
-	(*NewRecord)(nil),                // 29: muniment.v1.NewRecord
-	(*Record)(nil),                   // 30: muniment.v1.Record
-	(*StaleOk)(nil),                  // 31: muniment.v1.StaleOk
-	(*ResponseHeader)(nil),           // 32: muniment.v1.ResponseHeader
-	(*InclusionProof)(nil),           // 33: muniment.v1.InclusionProof
-	(*PageProof)(nil),                // 34: muniment.v1.PageProof
-	(Flag)(0),                        // 35: muniment.v1.Flag
-	(*Period)(nil),                   // 36: muniment.v1.Period
-	(Role)(0),                        // 37: muniment.v1.Role
+	(*Upholding)(nil),                // 5: muniment.v1.Upholding
+	(*RecordFilter)(nil),             // 6: muniment.v1.RecordFilter
+	(*ListRecordsRequest)(nil),       // 7: muniment.v1.ListRecordsRequest
+	(*ListRecordsResponse)(nil),      // 8: muniment.v1.ListRecordsResponse
+	(*WatchRecordsRequest)(nil),      // 9: muniment.v1.WatchRecordsRequest
+	(*WatchRecordsResponse)(nil),     // 10: muniment.v1.WatchRecordsResponse
+	(*GetStatisticsRequest)(nil),     // 11: muniment.v1.GetStatisticsRequest
+	(*GetStatisticsResponse)(nil),    // 12: muniment.v1.GetStatisticsResponse
+	(*DayCount)(nil),                 // 13: muniment.v1.DayCount
+	(*KindCount)(nil),                // 14: muniment.v1.KindCount
+	(*FlagCount)(nil),                // 15: muniment.v1.FlagCount
+	(*SubmitterCount)(nil),           // 16: muniment.v1.SubmitterCount
+	(*GetAuthorisationRequest)(nil),  // 17: muniment.v1.GetAuthorisationRequest
+	(*GetAuthorisationResponse)(nil), // 18: muniment.v1.GetAuthorisationResponse
+	(*AuthorisationState)(nil),       // 19: muniment.v1.AuthorisationState
+	(*AuthorisationVersion)(nil),     // 20: muniment.v1.AuthorisationVersion
+	(*Suspension)(nil),               // 21: muniment.v1.Suspension
+	(*GetBureauRequest)(nil),         // 22: muniment.v1.GetBureauRequest
+	(*GetBureauResponse)(nil),        // 23: muniment.v1.GetBureauResponse
+	(*ListProposalsRequest)(nil),     // 24: muniment.v1.ListProposalsRequest
+	(*ListProposalsResponse)(nil),    // 25: muniment.v1.ListProposalsResponse
+	(*Proposal)(nil),                 // 26: muniment.v1.Proposal
+	(*Approval)(nil),                 // 27: muniment.v1.Approval
+	(Kind)(0),                        // 28: muniment.v1.Kind
+	(*Verdict)(nil),                  // 29: muniment.v1.Verdict
+	(*NewRecord)(nil),                // 30: muniment.v1.NewRecord
+	(*Record)(nil),                   // 31: muniment.v1.Record
+	(*StaleOk)(nil),                  // 32: muniment.v1.StaleOk
+	(*ResponseHeader)(nil),           // 33: muniment.v1.ResponseHeader
+	(*InclusionProof)(nil),           // 34: muniment.v1.InclusionProof
+	(*PageProof)(nil),                // 35: muniment.v1.PageProof
+	(Flag)(0),                        // 36: muniment.v1.Flag
+	(*Period)(nil),                   // 37: muniment.v1.Period
+	(Role)(0),                        // 38: muniment.v1.Role
 }
 var file_muniment_v1_read_proto_depIdxs = []int32{
-	27, // 0: muniment.v1.StoredRecord.kind:type_name -> muniment.v1.Kind
-	28, // 1: muniment.v1.StoredRecord.verdict:type_name -> muniment.v1.Verdict
-	29, // 2: muniment.v1.StoredRecord.content:type_name -> muniment.v1.NewRecord
-	30, // 3: muniment.v1.StoredRecord.record:type_name -> muniment.v1.Record
+	28, // 0: muniment.v1.StoredRecord.kind:type_name -> muniment.v1.Kind
+	29, // 1: muniment.v1.StoredRecord.verdict:type_name -> muniment.v1.Verdict
+	30, // 2: muniment.v1.StoredRecord.content:type_name -> muniment.v1.NewRecord
+	31, // 3: muniment.v1.StoredRecord.record:type_name -> muniment.v1.Record
 	1,  // 4: muniment.v1.GetRecordRequest.submission:type_name -> muniment.v1.SubmissionName
-	31, // 5: muniment.v1.GetRecordRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	32, // 6: muniment.v1.GetRecordResponse.header:type_name -> muniment.v1.ResponseHeader
+	32, // 5: muniment.v1.GetRecordRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	33, // 6: muniment.v1.GetRecordResponse.header:type_name -> muniment.v1.ResponseHeader
 	0,  // 7: muniment.v1.GetRecordResponse.record:type_name -> muniment.v1.StoredRecord
-	33, // 8: muniment.v1.GetRecordResponse.proof:type_name -> muniment.v1.InclusionProof
+	34, // 8: muniment.v1.GetRecordResponse.proof:type_name -> muniment.v1.InclusionProof
 	4,  // 9: muniment.v1.GetRecordResponse.dismissal:type_name -> muniment.v1.Dismissal
-	27, // 10: muniment.v1.RecordFilter.kinds:type_name -> muniment.v1.Kind
-	5,  // 11: muniment.v1.ListRecordsRequest.filter:type_name -> muniment.v1.RecordFilter
-	31, // 12: muniment.v1.ListRecordsRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	32, // 13: muniment.v1.ListRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
-	0,  // 14: muniment.v1.ListRecordsResponse.records:type_name -> muniment.v1.StoredRecord
-	34, // 15: muniment.v1.ListRecordsResponse.proof:type_name -> muniment.v1.PageProof
-	5,  // 16: muniment.v1.WatchRecordsRequest.filter:type_name -> muniment.v1.RecordFilter
-	32, // 17: muniment.v1.WatchRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
-	0,  // 18: muniment.v1.WatchRecordsResponse.records:type_name -> muniment.v1.StoredRecord
-	34, // 19: muniment.v1.WatchRecordsResponse.proof:type_name -> muniment.v1.PageProof
-	31, // 20: muniment.v1.GetStatisticsRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	32, // 21: muniment.v1.GetStatisticsResponse.header:type_name -> muniment.v1.ResponseHeader
-	13, // 22: muniment.v1.GetStatisticsResponse.by_kind:type_name -> muniment.v1.KindCount
-	14, // 23: muniment.v1.GetStatisticsResponse.by_flag:type_name -> muniment.v1.FlagCount
-	15, // 24: muniment.v1.GetStatisticsResponse.by_submitter:type_name -> muniment.v1.SubmitterCount
-	12, // 25: muniment.v1.GetStatisticsResponse.by_day:type_name -> muniment.v1.DayCount
-	27, // 26: muniment.v1.KindCount.kind:type_name -> muniment.v1.Kind
-	35, // 27: muniment.v1.FlagCount.flag:type_name -> muniment.v1.Flag
-	31, // 28: muniment.v1.GetAuthorisationRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	32, // 29: muniment.v1.GetAuthorisationResponse.header:type_name -> muniment.v1.ResponseHeader
-	18, // 30: muniment.v1.GetAuthorisationResponse.authorisation:type_name -> muniment.v1.AuthorisationState
-	19, // 31: muniment.v1.AuthorisationState.versions:type_name -> muniment.v1.AuthorisationVersion
-	20, // 32: muniment.v1.AuthorisationState.suspensions:type_name -> muniment.v1.Suspension
-	36, // 33: muniment.v1.AuthorisationVersion.valid:type_name -> muniment.v1.Period
-	36, // 34: muniment.v1.Suspension.period:type_name -> muniment.v1.Period
-	31, // 35: muniment.v1.GetBureauRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	32, // 36: muniment.v1.GetBureauResponse.header:type_name -> muniment.v1.ResponseHeader
-	37, // 37: muniment.v1.GetBureauResponse.roles:type_name -> muniment.v1.Role
-	31, // 38: muniment.v1.ListProposalsRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	32, // 39: muniment.v1.ListProposalsResponse.header:type_name -> muniment.v1.ResponseHeader
-	25, // 40: muniment.v1.ListProposalsResponse.proposals:type_name -> muniment.v1.Proposal
-	26, // 41: muniment.v1.Proposal.approvals:type_name -> muniment.v1.Approval
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	5,  // 10: muniment.v1.GetRecordResponse.upholding:type_name -> muniment.v1.Upholding
+	28, // 11: muniment.v1.RecordFilter.kinds:type_name -> muniment.v1.Kind
+	6,  // 12: muniment.v1.ListRecordsRequest.filter:type_name -> muniment.v1.RecordFilter
+	32, // 13: muniment.v1.ListRecordsRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	33, // 14: muniment.v1.ListRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
+	0,  // 15: muniment.v1.ListRecordsResponse.records:type_name -> muniment.v1.StoredRecord
+	35, // 16: muniment.v1.ListRecordsResponse.proof:type_name -> muniment.v1.PageProof
+	6,  // 17: muniment.v1.WatchRecordsRequest.filter:type_name -> muniment.v1.RecordFilter
+	33, // 18: muniment.v1.WatchRecordsResponse.header:type_name -> muniment.v1.ResponseHeader
+	0,  // 19: muniment.v1.WatchRecordsResponse.records:type_name -> muniment.v1.StoredRecord
+	35, // 20: muniment.v1.WatchRecordsResponse.proof:type_name -> muniment.v1.PageProof
+	32, // 21: muniment.v1.GetStatisticsRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	33, // 22: muniment.v1.GetStatisticsResponse.header:type_name -> muniment.v1.ResponseHeader
+	14, // 23: muniment.v1.GetStatisticsResponse.by_kind:type_name -> muniment.v1.KindCount
+	15, // 24: muniment.v1.GetStatisticsResponse.by_flag:type_name -> muniment.v1.FlagCount
+	16, // 25: muniment.v1.GetStatisticsResponse.by_submitter:type_name -> muniment.v1.SubmitterCount
+	13, // 26: muniment.v1.GetStatisticsResponse.by_day:type_name -> muniment.v1.DayCount
+	28, // 27: muniment.v1.KindCount.kind:type_name -> muniment.v1.Kind
+	36, // 28: muniment.v1.FlagCount.flag:type_name -> muniment.v1.Flag
+	32, // 29: muniment.v1.GetAuthorisationRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	33, // 30: muniment.v1.GetAuthorisationResponse.header:type_name -> muniment.v1.ResponseHeader
+	19, // 31: muniment.v1.GetAuthorisationResponse.authorisation:type_name -> muniment.v1.AuthorisationState
+	20, // 32: muniment.v1.AuthorisationState.versions:type_name -> muniment.v1.AuthorisationVersion
+	21, // 33: muniment.v1.AuthorisationState.suspensions:type_name -> muniment.v1.Suspension
+	37, // 34: muniment.v1.AuthorisationVersion.valid:type_name -> muniment.v1.Period
+	37, // 35: muniment.v1.Suspension.period:type_name -> muniment.v1.Period
+	32, // 36: muniment.v1.GetBureauRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	33, // 37: muniment.v1.GetBureauResponse.header:type_name -> muniment.v1.ResponseHeader
+	38, // 38: muniment.v1.GetBureauResponse.roles:type_name -> muniment.v1.Role
+	32, // 39: muniment.v1.ListProposalsRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	33, // 40: muniment.v1.ListProposalsResponse.header:type_name -> muniment.v1.ResponseHeader
+	26, // 41: muniment.v1.ListProposalsResponse.proposals:type_name -> muniment.v1.Proposal
+	27, // 42: muniment.v1.Proposal.approvals:type_name -> muniment.v1.Approval
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_read_proto_init() }
@@ -2446,16 +2547,16 @@ func file_muniment_v1_read_proto_init() {
 		(*GetRecordRequest_RecordDigest)(nil),
 		(*GetRecordRequest_Submission)(nil),
 	}
-	file_muniment_v1_read_proto_msgTypes[5].OneofWrappers = []any{}
-	file_muniment_v1_read_proto_msgTypes[18].OneofWrappers = []any{}
-	file_muniment_v1_read_proto_msgTypes[25].OneofWrappers = []any{}
+	file_muniment_v1_read_proto_msgTypes[6].OneofWrappers = []any{}
+	file_muniment_v1_read_proto_msgTypes[19].OneofWrappers = []any{}
+	file_muniment_v1_read_proto_msgTypes[26].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_muniment_v1_read_proto_rawDesc), len(file_muniment_v1_read_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   27,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -217,27 +217,28 @@ fn a_case_s_package_has_its_records_with_their_background_and_later_cases() {
 }
 
 #[test]
-fn the_provider_is_told_once_that_a_supervisor_may_have_decided() {
+fn the_provider_learns_of_a_misuse_and_is_told_that_its_package_lacks_the_case() {
     let ledger = supervised();
     let leaf = ledger.submit("hefei", &claim("a"))["leaf"].as_u64().unwrap();
-    decide(&ledger, leaf, "dismissed");
+    decide(&ledger, leaf, "upheld");
+
+    let listed = &printed(&ledger, "hefei", "finding list --of-our-data")[0];
+    assert_eq!(json!([listed["reason"], listed["state_uncertain"]]), json!(["upheld", false]));
 
     for (context, expected) in [("hefei", 1), ("bozhou", 0)] {
         let package = ledger.config().with_file_name(format!("{context}.zip"));
-        for command in [
-            "case list",
-            "finding list --all",
-            "report reconcile --by bureau",
-            &format!("record get {leaf}"),
-            &format!("evidence export {} --leaf {leaf}", package.display()),
+        for (command, words) in [
+            ("case list", "a supervisor may have decided"),
+            ("finding list --all", "on one member's word"),
+            (&format!("record get {leaf}"), "on one member's word"),
+            (
+                &format!("evidence export {} --leaf {leaf}", package.display()),
+                "a supervisor may have decided",
+            ),
         ] {
             let output = run(&ledger, context, command).expect_code(0);
             let shown = output.stdout + &output.stderr;
-            assert_eq!(
-                shown.matches("a supervisor may have decided").count(),
-                expected,
-                "{command}: {shown}"
-            );
+            assert_eq!(shown.matches(words).count(), expected, "{command}: {shown}");
         }
     }
     assert!(report(&ledger, "court", &json!(leaf)).contains("A supervisor may have decided"));

@@ -69,7 +69,9 @@ pub(super) async fn read(
         records.extend(fetched);
     }
 
-    let is_uncertain = views.iter().flat_map(|view| &view.findings).any(Finding::is_uncertain);
+    // A member's word on a closing is no evidence.
+    let may_lack_decision = |finding: &Finding| finding.is_uncertain() || finding.is_closing_withheld;
+    let is_uncertain = views.iter().flat_map(|view| &view.findings).any(may_lack_decision);
     Ok(Background { records, is_uncertain })
 }
 

@@ -84,6 +84,7 @@ fn check(seed: u64) {
     }
 
     history.check_split();
+    history.check_provider_knows_closings();
     history.check_inbox_can_be_answered();
 }
 
@@ -167,6 +168,18 @@ impl History {
         });
         let earlier = std::mem::replace(&mut self.seen, listed.collect());
         assert_eq!(&earlier - &self.seen, BTreeSet::new(), "vanished from {:?}", self.stories);
+    }
+
+    fn check_provider_knows_closings(&self) {
+        let closed = |reader| -> Vec<Value> {
+            let findings = self.model.findings(reader, Some(BOZHOU)).into_iter();
+            let closed =
+                findings.filter(|finding| finding["reason"] == "upheld" || finding["reason"] == "dismissed");
+
+            let counted = closed.filter(|finding| finding["duplicate_of"].is_null());
+            counted.map(|finding| json!([finding["leaf"], finding["type"], finding["reason"]])).collect()
+        };
+        assert_eq!(closed(HEFEI), closed(AUDITOR), "{:?}", self.stories);
     }
 
     fn check_split(&mut self) {

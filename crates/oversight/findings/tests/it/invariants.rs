@@ -67,7 +67,10 @@ pub(crate) fn check<R: Run>(seed: u64, now: u64, run: &mut R) {
     assert_eq!(honest_states(&findings), honest_states(&calm.findings(AUDITOR, None)), "seed {seed}");
     check_only_people_establish(&findings, seed);
     check_inboxes(run, &findings, seed);
-    check_agreement(&all, &findings, &run.views(AUDITOR), seed);
+
+    let views = run.views(AUDITOR);
+    check_agreement(&all, &findings, &views, seed);
+    check_cases(&views);
 }
 
 /// The findings whose claimed time begins in a period.
@@ -251,6 +254,55 @@ pub(crate) fn check_totals(report: &Value, findings: &[Value]) {
 
     counted.retain(|_, count| *count > 0);
     assert_eq!(counted, listed);
+
+    check_overview(report);
+}
+
+/// Checks that the figures which a page prints of a report add up.
+fn check_overview(report: &Value) {
+    let overview = &report["traffic"]["overview"];
+    let number = |value: &Value| value.as_u64().unwrap();
+
+    for part in ["days", "pairs", "data_sets"] {
+        let served: u64 = list(&overview[part]).iter().map(|row| number(&row["served"])).sum();
+        assert_eq!(overview["served"], served, "{part}");
+    }
+
+    let parts: u64 =
+        ["served", "not_served", "between_others"].map(|name| number(&overview[name])).iter().sum();
+    let statuses =
+        report["counts"].as_object().unwrap().iter().filter(|(status, _)| *status != "third_party");
+    assert_eq!([parts, statuses.map(|(_, count)| number(count)).sum()], [number(&overview["exchanges"]); 2]);
+
+    if report["reader"]["reads_all"] == false {
+        let own: u64 = ["provided", "received", "within"].map(|name| number(&overview[name])).iter().sum();
+        assert_eq!(overview["served"], own);
+    }
+}
+
+/// Checks that all views show a case alike, and that it says of each record what that record's findings say.
+pub(crate) fn check_cases(views: &[Value]) {
+    let mut shown = BTreeMap::new();
+
+    for view in views {
+        for case in list(&view["cases"]) {
+            assert_eq!(*shown.entry(case["leaf"].as_u64()).or_insert(case), case);
+        }
+
+        for finding in list(&view["findings"]).iter().filter(|finding| finding["moved"] == false) {
+            let is_marked =
+                |case: &&Value| case["leaf"] == finding["case"]["leaf"] && case["state"] == "closed";
+            let Some(case) = list(&view["cases"]).iter().find(is_marked) else { continue };
+
+            let decides = list(&case["closing"]["decides"]).contains(&view["leaf"]);
+            let is_void = !finding["case"]["only_a_claim"].is_null();
+            assert!(!(decides && is_void), "{finding}\n{case}");
+
+            let gives_state =
+                finding["reason"] == case["closing"]["outcome"] && finding["duplicate_of"].is_null();
+            assert!(decides || !gives_state, "{finding}\n{case}");
+        }
+    }
 }
 
 /// The totals that must count a finding.

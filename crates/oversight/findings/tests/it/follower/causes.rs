@@ -1,6 +1,8 @@
 //! For each cause of change, a history that a follower gets wrong if it overlooks that cause.
 
+use futures::executor::block_on;
 use muniment_core::UnixMillis;
+use muniment_findings::ALWAYS;
 use muniment_findings_cache::Cause;
 use serde_json::{Value, json};
 
@@ -106,7 +108,7 @@ fn a_reply() {
 }
 
 #[test]
-fn a_dismissal_that_is_withheld() {
+fn a_closing_that_is_withheld() {
     let (mut model, _, report) = with_single(json!({}), json!({}));
     let cases = [0, 1].map(|_| model.add(AUDITOR, &case(NOW, BOZHOU, "missing", &[report])));
 
@@ -116,6 +118,21 @@ fn a_dismissal_that_is_withheld() {
         model.add(AUDITOR, &closing(NOW, case, result, &[]));
         assert_eq!(following.difference_after_round(&model, &mut Random(0)), None);
     }
+}
+
+#[test]
+fn a_closing_that_decides_nothing() {
+    let (mut model, _, report) = with_single(json!({}), json!({}));
+    model.adopt(&roles(NOW, HEFEI, &["ROLE_SUPERVISOR"]));
+    let opened = model.add(HEFEI, &case(NOW, BOZHOU, "missing", &[report]));
+
+    let mut following = Following::in_memory(AUDITOR, None);
+    following.round(&model).unwrap();
+    model.add(HEFEI, &closing(NOW, opened, "upheld", &[]));
+    assert_eq!(following.difference_after_round(&model, &mut Random(0)), None);
+
+    let report = block_on(following.source(&model).effectiveness([ALWAYS, ALWAYS], 1)).unwrap().to_json();
+    assert_eq!(report["after"]["figures"]["cases_upheld"], 0);
 }
 
 #[test]

@@ -110,6 +110,7 @@ fn some_result(source: &WithStore<Caller<'_>>, random: &mut Random) -> Value {
         Selection { bureau, unanswered: true, ..Selection::default() },
         Selection { states: vec![State::Open, State::Cleared], ..Selection::default() },
         Selection { claimant: Some(BureauNumber(HEFEI)), ..Selection::default() },
+        Selection { late_by: Some(BureauNumber(HEFEI)), once: true, ..Selection::default() },
     ]);
 
     match random.below(9) {
