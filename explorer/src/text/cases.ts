@@ -32,7 +32,8 @@ export const CASES_TEXT = table(
     closed: (outcome: string) => `Closed as ${outcome}`,
     claimed: (outcome: string, doubt: string) =>
       `Closed; “${outcome}” is only the supervisor’s opinion: ${doubt}`,
-    voidFor: (leaves: string) => `it decides nothing for record ${leaves}, to which the supervisor is a party`,
+    voidFor: (leaves: string) =>
+      `it decides nothing for record ${leaves}, to which the supervisor is a party`,
     replaced: (leaf: number) => `replaced by case ${leaf}`,
     replacedFor: (leaf: number, leaves: string) => `replaced by case ${leaf} for record ${leaves}`,
     supervisorIsParty: "Supervisor is a party to",

@@ -145,7 +145,7 @@ export const FINDINGS_TEXT = table(
     downloadStates: "导出状态统计 CSV",
     none: "此期间没有。",
     lists: {
- unanswered: "待答复的问题",
+      unanswered: "待答复的问题",
       open: "待处理的问题",
       answered: "已答复的问题",
       established: "已认定的问题",

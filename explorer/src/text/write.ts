@@ -141,7 +141,8 @@ export const WRITE_TEXT = table(
       case_closed: "The case was closed in record {leaves}. The supervisor decided without this reply.",
       case_answered: "The accused has answered, in records {leaves}. Read them before you decide.",
       left_out: "Records {leaves} were answered or corrected since they were shown, and are left out.",
-      own_party: "Your bureau is a party to these records, so its closing will decide nothing for them: {leaves}.",
+      own_party:
+        "Your bureau is a party to these records, so its closing will decide nothing for them: {leaves}.",
       retracts: "This closing retracts the earlier upheld cases {leaves}.",
       corrected:
         "The other bureau has corrected records {leaves}. Your reply answers the corrected values: read them first.",

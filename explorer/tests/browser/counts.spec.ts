@@ -41,7 +41,9 @@ test("each count of findings is the length of its list and of its CSV file", asy
   expect(onHome.join()).toContain("in question");
 
   await open("inbox", bozhou);
-  expect(await checkCounts(page, card(page, "By due date").locator('a[href^="#/findings?"]'))).toContain("findings");
+  expect(await checkCounts(page, card(page, "By due date").locator('a[href^="#/findings?"]'))).toContain(
+    "findings",
+  );
 
   await open("reconciliation", bozhou);
   expect(await checkCounts(page, page.locator(".questions a"))).toContain("established");
@@ -82,13 +84,20 @@ test("a case says for which records it is void or replaced, and the provider lea
       access_executed: { side: "SIDE_CONSUMER", exchange: provider, data_set: "dataset:a", ...parties },
     });
   }
-  const findings = await ledger.json<{ leaf: number }[]>("bozhou", "finding", "list", "--type", "outside-grant");
+  const findings = await ledger.json<{ leaf: number }[]>(
+    "bozhou",
+    "finding",
+    "list",
+    "--type",
+    "outside-grant",
+  );
   const [own, other] = findings.map(({ leaf }) => String(leaf));
 
   const decide = async (leaves: string[], outcome?: string): Promise<number> => {
     const terms = "--against bozhou --type outside-grant --answer-by 2100-01-01 --ground Why".split(" ");
     const { leaf } = await ledger.json<Case>("wuhu", "case", "open", ...leaves, ...terms);
-    if (outcome) await ledger.run("wuhu", "case", "close", String(leaf), "--outcome", outcome, "--text", "So");
+    if (outcome)
+      await ledger.run("wuhu", "case", "close", String(leaf), "--outcome", outcome, "--text", "So");
     return leaf;
   };
   const onlyOwn = await decide([own], "upheld");

@@ -47,7 +47,9 @@ function Selected({ report, scope, selection }: Props): JSX.Element {
           <Fact name={fields.data_of}>{data_of === null ? "–" : words.concerned(data_of)}</Fact>
         )}
         {late_by !== undefined && <Fact name={fields.late_by}>{words.concerned(late_by)}</Fact>}
-        {states.length > 1 && <Fact name={fields.state}>{states.map((each) => stateNames[each]).join(separator)}</Fact>}
+        {states.length > 1 && (
+          <Fact name={fields.state}>{states.map((each) => stateNames[each]).join(separator)}</Fact>
+        )}
         {reason && <Fact name={fields.reason}>{text.counts[reason]}</Fact>}
         <PeriodFact scope={scope} />
       </Facts>

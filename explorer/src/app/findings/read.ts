@@ -20,7 +20,9 @@ export function scopeRequest(scope: Scope): object {
 
 /** A period's totals, without a list. */
 export async function readTotals(scope: Scope, signal: AbortSignal): Promise<FindingsReport> {
-  return callLocal<FindingsReport>("findings", { ...scopeRequest(scope), listed: 0 }, signal).catch(notFoundIsEmpty);
+  return callLocal<FindingsReport>("findings", { ...scopeRequest(scope), listed: 0 }, signal).catch(
+    notFoundIsEmpty,
+  );
 }
 
 export type Listing = Pick<FindingsReport, "basis" | "findings">;
@@ -33,5 +35,7 @@ export async function readSelected(
   signal: AbortSignal,
 ): Promise<Listing> {
   const request = { ...scopeRequest(scope), ...selectionRequest(selection), listed };
-  return callLocal<Listing>(selection.unanswered ? "inbox" : "findings", request, signal).catch(notFoundIsEmpty);
+  return callLocal<Listing>(selection.unanswered ? "inbox" : "findings", request, signal).catch(
+    notFoundIsEmpty,
+  );
 }

@@ -61,7 +61,9 @@ function Part({ title, otherName, rows, scope }: PartProps): JSX.Element {
     },
     ...COUNTS.map(([name, selection]): Column<PairStates> => ({
       name: text.counts[name],
-      cell: (row) => <Count value={countOf([row], selection)} of={{ ...selection, ...selectionOf(row) }} scope={scope} />,
+      cell: (row) => (
+        <Count value={countOf([row], selection)} of={{ ...selection, ...selectionOf(row) }} scope={scope} />
+      ),
       isNumber: true,
     })),
   ];

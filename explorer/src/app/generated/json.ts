@@ -103,7 +103,11 @@ export type Case = Readonly<{ leaf: number, supervisor: number, supervisor_name:
 /**
  * The accused. A private case has none.
  */
-bureau: number | null, bureau_name: string | null, type: FindingType | null, leaves: ReadonlyArray<number>, ground: string, opened_at_ms: number,
+bureau: number | null, bureau_name: string | null, type: FindingType | null, leaves: ReadonlyArray<number>,
+/**
+ * Those to which the supervisor is a party. A closing decides nothing for them.
+ */
+void_for: ReadonlyArray<number>, ground: string, opened_at_ms: number,
 /**
  * The deadline of the accused.
  */
@@ -111,7 +115,7 @@ answer_by_ms: number | null,
 /**
  * The supervisor's own deadline.
  */
-due_ms: number | null, confidential: boolean, state: CaseState, replies: ReadonlyArray<Reply>, closing: Closing | null, }>;
+due_ms: number | null, confidential: boolean, state: CaseState, awaits_reply: boolean, replies: ReadonlyArray<Reply>, closing: Closing | null, }>;
 
 export type CaseMark = Readonly<{ leaf: number, only_a_claim: Doubt | null, outcome: CaseOutcome | null, state: CaseState, }>;
 
@@ -138,7 +142,11 @@ export type Closing = Readonly<{ leaf: number,
 /**
  * The ledger refuses a closing without one.
  */
-outcome: CaseOutcome, text: string, accepted_at_ms: number, only_a_claim: Doubt | null, }>;
+outcome: CaseOutcome, text: string, accepted_at_ms: number, only_a_claim: Doubt | null,
+/**
+ * The records for which it is the closing that counts.
+ */
+decides: ReadonlyArray<number>, replaced: ReadonlyArray<Replaced>, }>;
 
 export type Confirmed = Readonly<{
 /**
@@ -253,7 +261,11 @@ export type FailureClass = "malformed" | "not_permitted" | "not_found" | "unavai
 
 export type FillProgress = Readonly<{ done: number, total: number, }>;
 
-export type Finding = Readonly<{ leaf: number, type: FindingType, state: State, reason: Reason | null, source: ShownBy, name: string, bureau: number | null, bureau_name: string | null, data_of: number | null, data_of_name: string | null, claimant: number | null, claimant_name: string | null, claimed_as: string | null, late_paperwork: LatePaperwork | null, awaits_reply: boolean, answer: Answer | null, reply: Replied | null, reply_withheld: boolean, case: CaseMark | null, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
+export type Finding = Readonly<{ leaf: number, type: FindingType, state: State, reason: Reason | null, source: ShownBy, name: string, bureau: number | null, bureau_name: string | null, data_of: number | null, data_of_name: string | null, claimant: number | null, claimant_name: string | null, claimed_as: string | null, late_paperwork: LatePaperwork | null, awaits_reply: boolean, answer: Answer | null, reply: Replied | null, reply_withheld: boolean, case: CaseMark | null,
+/**
+ * Whether a supervisor's decision is known only from one member's word.
+ */
+closing_withheld: boolean, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
 
 export type FindingType = "outside_grant" | "attempt" | "over_quota" | "withdrawn" | "missing" | "differs" | "form";
 
@@ -345,7 +357,11 @@ export type ListedFinding = Readonly<{ kind: string, submitter: number, exchange
 /**
  * The data set or the licence, if there is one.
  */
-what: string, rows: number, leaf: number, type: FindingType, state: State, reason: Reason | null, source: ShownBy, name: string, bureau: number | null, bureau_name: string | null, data_of: number | null, data_of_name: string | null, claimant: number | null, claimant_name: string | null, claimed_as: string | null, late_paperwork: LatePaperwork | null, awaits_reply: boolean, answer: Answer | null, reply: Replied | null, reply_withheld: boolean, case: CaseMark | null, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
+what: string, rows: number, leaf: number, type: FindingType, state: State, reason: Reason | null, source: ShownBy, name: string, bureau: number | null, bureau_name: string | null, data_of: number | null, data_of_name: string | null, claimant: number | null, claimant_name: string | null, claimed_as: string | null, late_paperwork: LatePaperwork | null, awaits_reply: boolean, answer: Answer | null, reply: Replied | null, reply_withheld: boolean, case: CaseMark | null,
+/**
+ * Whether a supervisor's decision is known only from one member's word.
+ */
+closing_withheld: boolean, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
 
 /**
  * Why a current grant needs a look.
@@ -368,6 +384,20 @@ export type NoteCode = "still_accepted" | "own_party" | "retracts" | "corrected"
 /**
  * The findings of one type between two bureaus.
  */
+export type Overview = Readonly<{
+/**
+ * The sum of the next three, and of all statuses but `third_party`.
+ */
+exchanges: number,
+/**
+ * The sum of what was served in each of the lists.
+ */
+served: number, not_served: number, between_others: number,
+/**
+ * What the reader has served to others, got from others, and served to itself.
+ */
+provided: number, received: number, within: number, days: ReadonlyArray<DayVolume>, pairs: ReadonlyArray<PairVolume>, data_sets: ReadonlyArray<DataSetVolume>, }>;
+
 export type PairStates = Readonly<{ bureau: number | null, bureau_name: string | null,
 /**
  * Whose data was used, or whose report lacks a matching one.
@@ -447,13 +477,15 @@ export type Recorded = "no" | "partly" | "unknown";
 /**
  * Something that could not be read, applied or confirmed.
  */
-export type Remark = "not_rechecked" | "not_understood" | "not_recounted" | "not_confirmed_by_recount" | "unseen_correction" | "decision_stands" | "licence_not_rechecked" | "cleared_by_issuer" | "covered_by_another_grant" | "covered_by_provider";
+export type Remark = "not_rechecked" | "not_understood" | "not_recounted" | "not_confirmed_by_recount" | "unseen_correction" | "decision_stands" | "licence_not_rechecked" | "cleared_by_issuer" | "covered_by_another_grant" | "covered_by_provider" | "decides_nothing";
+
+export type Replaced = Readonly<{ case: number, leaves: ReadonlyArray<number>, }>;
 
 export type Replied = Readonly<{ leaf: number, text: string, }>;
 
 export type Reply = Readonly<{ leaf: number, bureau: number, bureau_name: string, answer: Answer, type: FindingType, text: string,
 /**
- * Whether it answers any claim of its type in a submitter's records. A given record need not have one.
+ * Whether it also answers the other findings of its type in a submitter's records.
  */
 for_all: boolean, accepted_at_ms: number, }>;
 
@@ -573,7 +605,7 @@ export type Traffic = Readonly<{
 /**
  * In the program's time zone. Days without exchanges are left out.
  */
-days: ReadonlyArray<DayVolume>, pairs: ReadonlyArray<PairVolume>, }>;
+days: ReadonlyArray<DayVolume>, pairs: ReadonlyArray<PairVolume>, overview: Overview, }>;
 
 export type Usage = Readonly<{ years: ReadonlyArray<number>, uses: ReadonlyArray<PersonUse>, not_covered: ReadonlyArray<string>, may_lack_decisions: boolean, }>;
 

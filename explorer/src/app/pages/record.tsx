@@ -81,9 +81,7 @@ function FollowUpCards({ leaf }: { leaf: Leaf }): JSX.Element {
       {others.length > 0 && (
         <Card title={text.replies}>
           <Replies replies={others} />
-          <p class="muted">
-            {text.whichCounts}
-          </p>
+          <p class="muted">{text.whichCounts}</p>
         </Card>
       )}
       {cases.length > 0 && (

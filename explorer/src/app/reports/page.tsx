@@ -43,7 +43,9 @@ interface Props {
 function Printed({ report, scope, before }: Props & { before: Reconciliation | undefined }): JSX.Element {
   const text = useText(REPORT_TEXT);
   const home = useText(HOME_TEXT);
-  const statuses = EXCHANGE_STATUSES.filter((status) => status === "matched" || report.counts[status] > 0).reverse();
+  const statuses = EXCHANGE_STATUSES.filter(
+    (status) => status === "matched" || report.counts[status] > 0,
+  ).reverse();
 
   return (
     <>

@@ -18,14 +18,17 @@ use crate::context::Context;
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::{FollowUp, Origin};
 
+/// A submitter, and the [ID](Report::id) of its report.
+type SubmittedId = (u32, (bool, String));
+
 /// Gives each exchange its findings, once all reports of a period have been added.
 #[derive(Default)]
 pub struct Claims {
     /// The IDs under which a submitter has corrections that the other side cannot read. That side would pair
     /// the reports differently, so the submitter makes no claim under these, around those days.
-    obscured: HashMap<(u32, (bool, String)), DaySet>,
+    obscured: HashMap<SubmittedId, DaySet>,
     /// The IDs that a submitter's corrected reports have had, each with its days and the report's last correction.
-    corrected: HashMap<(u32, (bool, String)), Vec<(Days, u64)>>,
+    corrected: HashMap<SubmittedId, Vec<(Days, u64)>>,
     decided: DecidedUses,
     joined: Joined,
 }

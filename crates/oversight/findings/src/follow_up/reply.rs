@@ -132,7 +132,7 @@ pub(crate) struct ReplyJson<'a> {
     #[cfg_attr(feature = "typescript", ts(type = "FindingType"))]
     r#type: &'static str,
     text: &'a str,
-    /// Whether it answers any claim of its type in a submitter's records. A given record need not have one.
+    /// Whether it also answers the other findings of its type in a submitter's records.
     for_all: bool,
     accepted_at_ms: u64,
 }
