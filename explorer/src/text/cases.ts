@@ -9,6 +9,7 @@ export const CASES_TEXT = table(
     cases: "Cases",
     replies: "Replies",
     colon: ": ",
+    semicolon: "; ",
     all: "All cases",
     anyBureau: "Any bureau",
     states: { overdue: "Overdue", open: "Open", answered: "Answered", closed: "Closed" },
@@ -31,6 +32,12 @@ export const CASES_TEXT = table(
     closed: (outcome: string) => `Closed as ${outcome}`,
     claimed: (outcome: string, doubt: string) =>
       `Closed; “${outcome}” is only the supervisor’s opinion: ${doubt}`,
+    voidFor: (leaves: string) =>
+      `it decides nothing for record ${leaves}, to which the supervisor is a party`,
+    replaced: (leaf: number) => `replaced by case ${leaf}`,
+    replacedFor: (leaf: number, leaves: string) => `replaced by case ${leaf} for record ${leaves}`,
+    supervisorIsParty: "Supervisor is a party to",
+    decidedAgain: "Decided again in",
     stated: (outcome: string) => `The supervisor states “${outcome}”`,
     onlyClaim: "Only the supervisor’s opinion",
     decidesNothing: (doubt: string) => `This closing decides nothing, because ${doubt}.`,
@@ -49,8 +56,6 @@ export const CASES_TEXT = table(
     inRecord: " (record {record})",
     inRecordAt: " (record {record}, {time})",
     whichCounts: "Oldest first. Only the concerned bureau’s latest reply to a finding counts.",
-    forAllMeans:
-      "A reply to all findings in a submitter’s records does not mean that this record has such a finding.",
   },
   {
     lead: "监督单位就有关记录立案，所涉单位作出答复，再由监督单位认定。",
@@ -58,6 +63,7 @@ export const CASES_TEXT = table(
     cases: "案件",
     replies: "答复",
     colon: "：",
+    semicolon: "；",
     all: "全部案件",
     anyBureau: "不限",
     states: { overdue: "逾期未答复", open: "待答复", answered: "已答复", closed: "已结案" },
@@ -79,6 +85,11 @@ export const CASES_TEXT = table(
     outcomes: { upheld: "成立", partly_upheld: "部分成立", dismissed: "不成立" },
     closed: (outcome) => `已结案，认定${outcome}`,
     claimed: (outcome, doubt) => `已结案；“${outcome}”仅为监督单位的意见：${doubt}`,
+    voidFor: (leaves) => `监督单位是记录 ${leaves} 的当事方，对其不具认定效力`,
+    replaced: (leaf) => `已由案件 ${leaf} 的结论取代`,
+    replacedFor: (leaf, leaves) => `记录 ${leaves} 改以案件 ${leaf} 的结论为准`,
+    supervisorIsParty: "监督单位为当事方的记录",
+    decidedAgain: "重新认定",
     stated: (outcome) => `监督单位称“${outcome}”`,
     onlyClaim: "仅为监督单位的意见",
     decidesNothing: (doubt) => `${doubt}，因此该结案意见不具认定效力。`,
@@ -96,6 +107,5 @@ export const CASES_TEXT = table(
     inRecord: "（记录 {record}）",
     inRecordAt: "（记录 {record}，{time}）",
     whichCounts: "按时间先后排列。每个问题仅以所涉单位的最新答复为准。",
-    forAllMeans: "一并答复针对的是某单位所提交记录中的全部同类问题，并不表示本记录存在此类问题。",
   },
 );

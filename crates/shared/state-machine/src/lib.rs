@@ -33,7 +33,6 @@
 mod applied;
 mod apply;
 mod check_access;
-mod dismissal;
 mod holdings;
 pub mod judge;
 mod ledger;
@@ -46,6 +45,7 @@ pub mod rules;
 mod side;
 pub mod state;
 mod subject;
+mod told_closing;
 mod verify;
 
 pub use applied::{
@@ -54,7 +54,6 @@ pub use applied::{
 };
 pub use apply::untimely;
 pub use check_access::{CheckAccessError, Checked, check_access};
-pub use dismissal::dismissal;
 pub use holdings::{Count, Holding};
 pub use ledger::Ledger;
 pub use licence_corrections::LicenceCorrections;
@@ -68,4 +67,5 @@ pub use state::dump::{Keep, RestoreError};
 pub use state::store::StoreFault;
 pub use state::{LedgerState, Reading, StateView};
 pub use subject::{Party, Subject, only_restricts};
+pub use told_closing::told_closing;
 pub use verify::{DecodedBatch, VerifiedBatch, VerifiedPart, VerifyContext, verify_batch};
