@@ -208,7 +208,10 @@ fn describe(proven: &Proven) -> anyhow::Result<Vec<(&'static str, String)>> {
 
     let mut lines = vec![
         ("kind", kind_name(stub.kind).to_owned()),
-        ("it states", summary(proven.record.as_ref(), &Bureaus::of_lists(std::slice::from_ref(members)))),
+        (
+            "it states",
+            summary(&proven.stub, proven.record.as_ref(), &Bureaus::of_lists(std::slice::from_ref(members))),
+        ),
         ("occurred", occurred(proven)),
         ("submitter", signer),
         ("authorisation", authorisation(proven)),

@@ -6,8 +6,9 @@ import { useContext } from "preact/hooks";
 
 import { COMMON_TEXT } from "../text/common";
 import { OFFLINE_TEXT } from "../text/offline";
+import { CorrectionNotes } from "../ui/correction-notes";
 import { CorrectionsContext, useCorrections } from "../ui/corrections";
-import { bodyOf, BodyRows, CorrectionNotes } from "../ui/fields";
+import { bodyOf, BodyRows } from "../ui/fields";
 import { Icon } from "../ui/icon";
 import { Quoted, Time } from "../ui/inline";
 import { Fact, Facts } from "../ui/layout";

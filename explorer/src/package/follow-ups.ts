@@ -1,47 +1,72 @@
-// Which of a package's replies, cases and closings are about which of its records.
+// Which of a package's replies, cases and closings are about which of its records, as `package/follow_up.rs` in
+// `muniment-evidence` has it. `tests/vectors/meaning.json` holds both to one result.
 
-import { statedReply } from "../verifier";
-import type { Leaf } from "../verifier";
-import type { Row } from "./row";
+import { Result } from "../gen/muniment/v1/record_pb";
+import { statedCase, statedReply } from "../verifier";
+import type { Correction, Leaf } from "../verifier";
+import { kinds } from "../verifier/kinds";
+
+/** The kinds about which a claim can be made without a flag. */
+const REPORTS = kinds("accessExecuted", "dataDelivered", "deliveryAcknowledged", "licenceUsed");
 
 /** One reply to all claims in a submitter's records. */
 interface Sweeping {
-  readonly index: bigint;
+  readonly reply: Leaf;
   readonly upTo: bigint;
-  /** Unknown if the package lacks the record `upTo`. */
-  readonly submitter: number | undefined;
+  readonly submitter: number;
+}
+
+function closedCase({ record }: Leaf): bigint[] {
+  return record?.body.case === "caseClosed" ? [record.body.value.case?.index ?? 0n] : [];
+}
+
+/** The first of a record's corrections that a reply, a case or a closing does not cover. */
+export function firstUncovered(followUp: Leaf, corrections: readonly Correction[]): bigint | undefined {
+  const { body, references = [] } = followUp.record ?? {};
+  const isUpheld = body?.case === "caseClosed" && body.value.result === Result.UPHELD;
+  const establishes = isUpheld || statedReply(followUp)?.verb === "accept";
+
+  const isCovered = (index: bigint): boolean =>
+    index < followUp.index && (!establishes || references.includes(index));
+  return corrections.find(({ index }) => !isCovered(index))?.index;
 }
 
 export class FollowUps {
-  private readonly byRecord = new Map<bigint, bigint[]>();
+  private readonly byRecord = new Map<bigint, Set<Leaf>>();
   private readonly sweeping: Sweeping[] = [];
-  private readonly replies = new Set<bigint>();
+  /** The records of each case. */
+  private readonly cases = new Map<bigint, readonly bigint[]>();
 
   /** Records must come in the order of their leaves. `earlier` has those before this one. */
-  add(leaf: Leaf, earlier: ReadonlyMap<bigint, Row>): void {
-    const [{ index }, body, reply] = [leaf, leaf.record?.body, statedReply(leaf)];
-    if (reply) this.replies.add(index);
+  add(leaf: Leaf, earlier: ReadonlyMap<bigint, Leaf>): void {
+    const reply = statedReply(leaf);
     if (reply?.upTo !== undefined) {
-      this.sweeping.push({ index, upTo: reply.upTo, submitter: earlier.get(reply.upTo)?.stub.submitter });
+      const submitter = earlier.get(reply.upTo)?.stub.submitter;
+      if (submitter !== undefined) this.sweeping.push({ reply: leaf, upTo: reply.upTo, submitter });
       return;
     }
-    const closed = body?.case === "caseClosed" && body.value.case ? [body.value.case.index] : [];
-    for (const about of reply?.leaves ?? (body?.case === "caseOpened" ? body.value.leaves : closed)) {
-      if (earlier.has(about)) this.byRecord.set(about, [...(this.byRecord.get(about) ?? []), index]);
+
+    // What answers or closes a case also belongs beside that case's records.
+    const opened = statedCase(leaf)?.leaves;
+    const named =
+      opened ??
+      (reply?.leaves ?? closedCase(leaf)).flatMap((index) => [index, ...(this.cases.get(index) ?? [])]);
+    if (opened) this.cases.set(leaf.index, opened);
+
+    for (const index of named.filter((each) => earlier.has(each))) {
+      this.byRecord.set(index, (this.byRecord.get(index) ?? new Set<Leaf>()).add(leaf));
     }
   }
 
-  /** Ascending. With a case come its replies and its closing. */
-  of({ index, stub }: Pick<Row, "index" | "stub">): bigint[] {
-    const direct = this.byRecord.get(index) ?? [];
-    const ofCases = direct.flatMap((each) => (this.replies.has(each) ? [] : (this.byRecord.get(each) ?? [])));
+  /** Ascending. */
+  of({ index, stub }: Leaf): Leaf[] {
+    const mayBeMeant = REPORTS.has(stub.kind) || stub.verdict !== 0n;
     const sweeping = this.sweeping
-      .filter(({ upTo, submitter = stub.submitter }) => index <= upTo && submitter === stub.submitter)
-      .map((reply) => reply.index);
-    return [...new Set([...direct, ...ofCases, ...sweeping])].sort((one, other) => Number(one - other));
-  }
+      .filter(({ upTo, submitter }) => mayBeMeant && index <= upTo && submitter === stub.submitter)
+      .map(({ reply }) => reply);
 
-  hasReply(record: Pick<Row, "index" | "stub">): boolean {
-    return this.of(record).some((index) => this.replies.has(index));
+    return [...(this.byRecord.get(index) ?? []), ...sweeping].sort((one, other) =>
+      Number(one.index - other.index),
+    );
   }
 }

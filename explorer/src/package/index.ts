@@ -2,6 +2,7 @@
 
 export { directoryOf, type Listed } from "./directory";
 export { Fault, type Problem } from "./fault";
+export { firstUncovered } from "./follow-ups";
 export { readLedgerId } from "./ledger-id";
 export { BROWSER_LIMITS, MIB } from "./limits";
 export { isRosterPath } from "./package-roster";

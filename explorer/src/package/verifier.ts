@@ -2,10 +2,17 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 
-import { readAnswerFile, toHex, verifyReceipt } from "../verifier";
-import type { AnswerVerifier, Leaf, Trust, VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
+import { correctionsAmong, inEffect, readAnswerFile, toHex, verifyReceipt } from "../verifier";
+import type {
+  AnswerVerifier,
+  Correction,
+  Corrections,
+  Leaf,
+  Trust,
+  VerifiedCheckpoint,
+  VerifiedReceipt,
+} from "../verifier";
 import { equal } from "../verifier/bytes";
-import { isRetry, mayBeRetry, repetitionKey } from "../verifier/corrections";
 import { follow } from "../verifier/epochs";
 import { attempt } from "../verifier/failure";
 import { Catalogue } from "./catalogue";
@@ -21,7 +28,6 @@ import type { PackageRoster } from "./package-roster";
 import type { OnProgress } from "./progress";
 import { namesIn } from "./record-names";
 import type { RecordNames } from "./record-names";
-import { rowOf } from "./row";
 import type { Row } from "./row";
 
 const MATCHES_MAX = 10_000;
@@ -68,7 +74,7 @@ export class Package {
   readonly signers = new Set<number>();
   restsOnOldKeys = false;
   private readonly catalogue = new Catalogue();
-  private readonly firstReports = new Map<string, Row>();
+  private readonly correctionsByLeaf = new Map<bigint, Correction[]>();
   /** The digest of the note of each tree size. */
   private readonly notes = new Map<bigint, string>();
 
@@ -86,6 +92,7 @@ export class Package {
     const roster = await readPackageRoster(contents);
     const self = new Package(contents, roster, trustOf(roster, trusted));
     await self.checkReceipts(await self.checkAnswer(onProgress), onProgress);
+    self.applyCorrections();
     self.dataSetTitles = self.catalogue.titles(self.official);
     self.dropNameReceipts();
     for (const entry of contents.manifest.entries("readme")) await contents.read(entry);
@@ -93,11 +100,8 @@ export class Package {
     return self.answer || self.notes.size > 0 ? self : fail("empty");
   }
 
-  /** Reads a record again, since not all are kept in memory. */
-  async leaf(index: bigint): Promise<Leaf> {
-    const entry = entryOf("receipt", index);
-    return this.receipt(entry, await this.contents.read(entry)).leaf;
-  }
+  /** The package's corrections of a record by its own submitter. */
+  readonly corrections: Corrections = ({ index }) => this.correctionsByLeaf.get(index) ?? [];
 
   private receipt({ path, number }: Entry, bytes: Uint8Array): VerifiedReceipt {
     const receipt = verified(verifyReceipt(bytes, this.trust), path);
@@ -144,31 +148,34 @@ export class Package {
       if ((this.notes.get(checkpoint.size) ?? note) !== note) fail("otherNote", entry.path);
       this.notes.set(checkpoint.size, note);
       this.checkSigners(checkpoint, entry.path);
-      this.addRecord(leaf, checkpoint.size, matches.delete(leaf.index));
+      this.addRecord({ ...leaf, size: checkpoint.size, isMatch: matches.delete(leaf.index) });
     }
     for (const index of matches.keys()) fail("missingMatch", entryOf("receipt", index).path);
   }
 
-  /** Records must come in the order of their leaves, so that a correction finds only earlier ones. */
-  private addRecord(leaf: Leaf, size: bigint, isMatch: boolean): void {
-    const body = leaf.record?.body;
-    const target =
-      body?.case === "corrected" && body.value.target && this.records.get(body.value.target.index);
-    if (target && target.stub.submitter === leaf.stub.submitter) target.correctedBy.push(leaf.index);
-    this.official.add(leaf);
-    this.catalogue.add(leaf);
-    this.followUps.add(leaf, this.records);
+  /** Records must come in the order of their leaves. */
+  private addRecord(row: Row): void {
+    this.official.add(row);
+    this.catalogue.add(row);
+    this.followUps.add(row, this.records);
+    this.addNames(namesIn(row.record));
+    this.records.set(row.index, row);
+  }
 
-    const names = namesIn(leaf.record);
-    const hasNames = [names.providers, names.consumers, names.dataSets].some(({ length }) => length > 0);
-    this.addNames(names);
+  /** Finds each record's corrections, and notes the parties and data sets that they bring in. */
+  private applyCorrections(): void {
+    const rows = [...this.records.values()];
+    const correctionsOf = correctionsAmong(rows);
 
-    const row = rowOf(leaf, size, isMatch, hasNames);
-    const key = repetitionKey(leaf);
-    const first = mayBeRetry(leaf) && this.firstReports.get(key);
-    if (first) first.retries.push(leaf.index);
-    else if (!isRetry(leaf)) this.firstReports.set(key, row);
-    this.records.set(leaf.index, row);
+    for (const row of rows) {
+      const corrections = correctionsOf(row);
+      if (corrections.length > 0) this.correctionsByLeaf.set(row.index, corrections);
+
+      const corrected = inEffect(row, corrections);
+      if (corrected === row) continue;
+      this.catalogue.add(corrected);
+      this.addNames(namesIn(corrected.record));
+    }
   }
 
   private addNames({ providers, consumers, dataSets }: RecordNames): void {

@@ -9,8 +9,12 @@ export const LICENCE_TEXT = table(
     check: "Check",
     licence: (number: string) => `Licence ${number}`,
     now: "Present state",
-    statuses: {
+    states: {
       valid: ["Valid", "This does not say who holds it. Check the document and the person too."],
+      consent_missing: [
+        "Valid, but consent is missing",
+        "Each use needs the holder’s consent. Get it before you rely on the licence, and report it with the use.",
+      ],
       unknown: [
         "Unknown",
         "Compare the number and the issuer with the document, including capitals, brackets and full-width characters. It may be mistyped, very new or forged: ask the issuer.",
@@ -25,6 +29,8 @@ export const LICENCE_TEXT = table(
       cannot_tell: ["Cannot tell", "The member runs a later release. Tell your administrator."],
     },
     noOwner: "This issuer is on no bureau’s list. Its licences are unknown until its bureau lists it.",
+    termsWithheld:
+      "This bureau cannot see the licence’s terms, nor any scheduled change. Check it at each use.",
     suspended: "Suspended",
     revokedFrom: "Revoked from",
     consent: "Consent",
@@ -42,8 +48,12 @@ export const LICENCE_TEXT = table(
     check: "核验",
     licence: (number) => `证照 ${number}`,
     now: "当前状态",
-    statuses: {
+    states: {
       valid: ["有效", "此结果不说明持有人是谁，请同时核对证照原件和本人。"],
+      consent_missing: [
+        "有效，但缺少持有人同意",
+        "每次使用均须经持有人同意。请先取得同意再采信，并在报告使用时一并载明。",
+      ],
       unknown: [
         "查无此证",
         "请对照原件核对编号和签发机关，注意大小写、括号和全角字符。可能是输入有误、证照刚刚签发或系伪造，请向签发机关核实。",
@@ -55,6 +65,7 @@ export const LICENCE_TEXT = table(
       cannot_tell: ["无法判断", "该成员运行的是较新版本。请告知管理员。"],
     },
     noOwner: "该签发机关不在任何单位的名单中，列入名单之前无法查验其证照。",
+    termsWithheld: "本单位无权查看该证照的条款及已预定的变更，每次使用前请重新核验。",
     suspended: "暂停期间",
     revokedFrom: "吊销生效时间",
     consent: "持有人同意",

@@ -21,10 +21,12 @@ const en = {
   authorisationRevoked: "Authorisation {authorisation} was revoked.",
   licenceIssued: "{issuer} issued {licence}.",
   licenceChanged: "{issuer} changed {licence}.",
-  licenceSuspended: "{issuer} suspended {licence}.",
+  licenceSuspended: "{issuer} suspended {licence}, {period}.",
+  licenceResumed: "{issuer} resumed {licence}. Its suspension was {period}.",
   licenceRevoked: "{issuer} revoked {licence}.",
   licenceUsed: "{relying} relied on {licence}.",
-  usageReported: "{consumer} reported its use of authorisation {authorisation}.",
+  licenceChecked: "{relying} checked whether {licence} is valid.",
+  usageReported: "{consumer} reported its use of authorisation {authorisation}, {period}.",
   onwardTransferConsented: "{provider} allowed data to be passed on to {recipient}.",
   dataRecalled: "{provider} recalled the data shared under authorisation {authorisation}.",
   dataDestroyed: "{consumer} destroyed the data received under authorisation {authorisation}.",
@@ -34,7 +36,9 @@ const en = {
   annotated: "A remark on record {target}: {note}",
   caseOpened: "It opens a case about records {leaves}: {ground}",
   caseClosed: "It closes case {case} as “{result}”: {finding}",
-} satisfies Partial<Record<BodyName | "accessRefused" | "accessFailed", string>>;
+} satisfies Partial<
+  Record<BodyName | "accessRefused" | "accessFailed" | "licenceChecked" | "licenceResumed", string>
+>;
 
 export const SENTENCES = table(en, {
   accessExecuted: "{consumer} 访问了 {provider} 的数据集 {dataSet}。",
@@ -54,10 +58,12 @@ export const SENTENCES = table(en, {
   authorisationRevoked: "授权 {authorisation} 已撤销。",
   licenceIssued: "{issuer} 签发了证照 {licence}。",
   licenceChanged: "{issuer} 变更了证照 {licence}。",
-  licenceSuspended: "{issuer} 暂停了证照 {licence}。",
+  licenceSuspended: "{issuer} 暂停了证照 {licence}，期间为 {period}。",
+  licenceResumed: "{issuer} 恢复了证照 {licence}，此前的暂停期间为 {period}。",
   licenceRevoked: "{issuer} 吊销了证照 {licence}。",
   licenceUsed: "{relying} 使用了证照 {licence}。",
-  usageReported: "{consumer} 报告了授权 {authorisation} 的使用情况。",
+  licenceChecked: "{relying} 核验了证照 {licence} 是否有效。",
+  usageReported: "{consumer} 报告了授权 {authorisation} 的使用情况，期间为 {period}。",
   onwardTransferConsented: "{provider} 同意将数据转供给 {recipient}。",
   dataRecalled: "{provider} 召回了依据授权 {authorisation} 共享的数据。",
   dataDestroyed: "{consumer} 销毁了依据授权 {authorisation} 获得的数据。",

@@ -10,13 +10,14 @@ import { LeafSchema, PeriodSchema, RecordSchema } from "../gen/muniment/v1/recor
 import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
 import { COMMON_TEXT } from "../text/common";
 import { SCHEMA_TEXT } from "../text/schema";
-import { toHex } from "../verifier";
-import type { Correction, Leaf } from "../verifier";
-import { CorrectionNote, useCorrections } from "./corrections";
+import { correctedValue, fieldAt, KIND_NAMES, toHex } from "../verifier";
+import type { Correction, Leaf, NamedField } from "../verifier";
+import { useCorrections } from "./corrections";
 import { Bureau, Fill, Joined, Named, Period, Quoted, Reference, Time, WithCodes } from "./inline";
 import type { NameKind } from "./inline";
 import { Fact, Facts } from "./layout";
 import { useText } from "./preferences";
+import { dayOrMinute } from "./time";
 
 /** The envelope's fields that the facts of a leaf already show. */
 const SHOWN_ELSEWHERE = new Set(["schema_version", "ledger_id", "submitter", "occurred_at"]);
@@ -60,8 +61,8 @@ function MessageValue({ name, value }: { name: string; value: ReflectMessage }):
 export function FieldValue({ field, value }: { field: DescField; value: unknown }): JSX.Element {
   const [text, schema] = [useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
   const { name } = field;
-  if (isReflectList(value)) {
-    const items = [...value].map((item) => <FieldValue field={field} value={item} />);
+  if (isReflectList(value) || Array.isArray(value)) {
+    const items = [...(value as Iterable<unknown>)].map((item) => <FieldValue field={field} value={item} />);
     if (field.message) return <>{items}</>;
     return <Joined items={items} />;
   }
@@ -88,19 +89,51 @@ export function FieldValue({ field, value }: { field: DescField; value: unknown 
   return kind ? <Named kind={kind} name={String(value)} /> : <Quoted text={String(value)} />;
 }
 
+/** A value that a correction's path names. The ends of a period are its first and last local day. */
+export function ValueInPath({ named, value }: { named: NamedField; value: unknown }): JSX.Element {
+  const text = useText(COMMON_TEXT);
+  const { field } = named;
+
+  const isInPeriod = field.parent.typeName === PeriodSchema.typeName;
+  const isEmpty = value === null || value === "" || (value instanceof Uint8Array && value.length === 0);
+  if (isEmpty || (isInPeriod && value === 0n)) return <>{text.notStated}</>;
+  if (!isInPeriod) return <FieldValue field={field} value={value} />;
+  return <span class="time">{dayOrMinute(Number(value), field.name === "to_ms" ? 1 : 0)}</span>;
+}
+
+/** A correction's text as the value that readers take it for, or as it is if it fits no field of the kind. */
+export function CorrectedValue({
+  kind,
+  path,
+  text,
+}: {
+  kind: string;
+  path: string;
+  text: string;
+}): JSX.Element {
+  const named = fieldAt(kind, path);
+  const value = named && correctedValue(named.field, text);
+  return named && value !== undefined ? <ValueInPath named={named} value={value} /> : <Quoted text={text} />;
+}
+
 interface RowsProps {
   message: ReflectMessage;
   fields: readonly DescField[];
+  /** The kind of the record whose body the message is. */
+  kind?: string | undefined;
   corrections?: readonly Correction[];
 }
 
 /** Rows for those of `fields` that are set or corrected. */
-function FieldRows({ message, fields, corrections = [] }: RowsProps): JSX.Element {
+function FieldRows({ message, fields, kind = "", corrections = [] }: RowsProps): JSX.Element {
   const [text, schema] = [useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
   const row = (field: DescField): JSX.Element | false => {
     const correction = corrections.findLast((each) => each.field === field.name);
     const was = message.isSet(field) ? <FieldValue field={field} value={message.get(field)} /> : undefined;
-    const values = correction && { was: was ?? text.notStated, value: <Quoted text={correction.value} /> };
+    const values = correction && {
+      was: was ?? text.notStated,
+      value: <CorrectedValue kind={kind} path={field.name} text={correction.value} />,
+    };
     return (
       Boolean(values ?? was) && (
         <Fact key={field.name} name={schema.field(field.name)}>
@@ -124,7 +157,8 @@ function Fields({ message }: { message: ReflectMessage }): JSX.Element {
 export function BodyRows({ leaf, only }: { leaf: Leaf; only?: readonly string[] }): JSX.Element {
   const [body, corrections] = [leaf.record && bodyOf(leaf.record), useCorrections(leaf)];
   const fields = body?.fields.filter(({ name }) => only?.includes(name) ?? true) ?? [];
-  return <>{body && <FieldRows message={body} fields={fields} corrections={corrections} />}</>;
+  const kind = KIND_NAMES.get(leaf.stub.kind);
+  return <>{body && <FieldRows message={body} fields={fields} kind={kind} corrections={corrections} />}</>;
 }
 
 export function RecordFields({ leaf }: { leaf: Leaf }): JSX.Element {
@@ -154,16 +188,4 @@ export function UnrecordedRows({
       {!isBodyOnly && <FieldRows message={reflect(RecordSchema, record)} fields={ENVELOPE_FIELDS} />}
     </>
   );
-}
-
-/** A line for each correction of a record, with the value that it replaces. */
-export function CorrectionNotes({ leaf }: { leaf: Leaf }): JSX.Element {
-  const note = (correction: Correction): JSX.Element => {
-    const body = leaf.record && bodyOf(leaf.record);
-    const field = body?.fields.find((each) => each.name === correction.field && body.isSet(each));
-    const isInline = field && (!field.message || field.message.typeName === LeafSchema.typeName);
-    const was = isInline ? <FieldValue field={field} value={body?.get(field)} /> : undefined;
-    return <CorrectionNote key={String(correction.index)} correction={correction} was={was} />;
-  };
-  return <>{useCorrections(leaf).map(note)}</>;
 }

@@ -26,6 +26,8 @@ export interface Surroundings {
   readonly titles?: Titles;
   /** Whether titles replace their codes. A certificate and a review need both. */
   readonly hidesCodes?: boolean;
+  /** Whether a title could pass for another's, so that its code must follow it anyway. */
+  readonly isAmbiguous?: (kind: NameKind, name: string) => boolean;
   /** Whether a bureau's official name does so, even if no other title does. */
   readonly hidesBureauCodes?: boolean | undefined;
   readonly href?: (target: Target, value: string) => string;
@@ -69,10 +71,10 @@ function Titled({ title, code }: { title: string | undefined; code: string }): J
 
 /** A party or a data set, by its title if it has one. */
 export function Named({ kind, name }: { kind: NameKind; name: string }): JSX.Element {
-  const { titles, hidesCodes } = useContext(SurroundingsContext);
+  const { titles, hidesCodes, isAmbiguous } = useContext(SurroundingsContext);
   const title = titles?.[kind](name);
 
-  if (!title || !hidesCodes) return <Titled title={title} code={name} />;
+  if (!title || !hidesCodes || isAmbiguous?.(kind, name)) return <Titled title={title} code={name} />;
   return (
     <bdi class="quoted" title={name}>
       {title}

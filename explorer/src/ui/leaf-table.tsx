@@ -3,11 +3,12 @@ import type { ComponentChildren, JSX } from "preact";
 import { COMMON_TEXT } from "../text/common";
 import { flagCodes } from "../verifier";
 import type { Leaf } from "../verifier";
-import { BodyRows, CorrectionNotes } from "./fields";
+import { KindOrAct } from "./act";
+import { CorrectionNotes } from "./correction-notes";
+import { BodyRows } from "./fields";
 import { FlagCodes } from "./flags";
 import { Bureau, Reference, Time } from "./inline";
 import { Facts } from "./layout";
-import { KindAndOutcome } from "./outcome";
 import { useText } from "./preferences";
 import { Sentence } from "./sentence";
 import { Unproven } from "./status";
@@ -37,7 +38,7 @@ export function LeafTable({
       name: byAcceptance ? text.accepted : text.occurred,
       cell: ({ stub }) => <Time ms={byAcceptance ? stub.acceptedAtMs : stub.occurredAtMs} />,
     },
-    { name: text.kind, cell: (leaf) => <KindAndOutcome leaf={leaf} /> },
+    { name: text.kind, cell: (leaf) => <KindOrAct leaf={leaf} /> },
     {
       name: text.what,
       cell: (leaf) => [

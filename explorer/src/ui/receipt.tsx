@@ -5,11 +5,11 @@ import type { JSX } from "preact";
 import { COMMON_TEXT } from "../text/common";
 import { occurredUntilMs, reservationOf } from "../verifier";
 import type { VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
+import { KindOrAct } from "./act";
 import { FlagCodes, FlagList } from "./flags";
 import { Bureau, Members, Period, Time } from "./inline";
 import { Fact, Facts } from "./layout";
 import { LicenceCaveat } from "./licence-caveat";
-import { KindAndOutcome } from "./outcome";
 import { useText } from "./preferences";
 import { Notice } from "./status";
 
@@ -29,7 +29,7 @@ export function ReceiptFacts({ receipt: { leaf, checkpoint } }: Props): JSX.Elem
   return (
     <Facts>
       <Fact name={text.kind}>
-        <KindAndOutcome leaf={leaf} />
+        <KindOrAct leaf={leaf} />
       </Fact>
       <Fact name={text.submitter}>
         <Bureau number={stub.submitter} />

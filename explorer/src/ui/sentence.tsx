@@ -2,32 +2,43 @@ import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../text/common";
 import { SENTENCES } from "../text/sentences";
-import { effectiveMs } from "../verifier";
-import type { Leaf } from "../verifier";
+import { actOf, effectiveMs } from "../verifier";
+import type { Act, Leaf } from "../verifier";
+import { useInEffect } from "./corrections";
 import { bodyOf, FieldValue } from "./fields";
 import { Bureau, Fill, fill, Kind, Time } from "./inline";
 import { useFollowUpSentence } from "./follow-up";
-import { failureOf } from "./outcome";
 import { useText } from "./preferences";
 
-function sentenceName(leaf: Leaf): string {
-  const failure = failureOf(leaf);
-  if (failure) return failure === "REFUSED" ? "accessRefused" : "accessFailed";
-  return leaf.record?.body.case ?? "";
-}
+const SENTENCE_OF_ACT: Record<Act, keyof typeof SENTENCES.en> = {
+  accessed: "accessExecuted",
+  refused: "accessRefused",
+  failed: "accessFailed",
+  delivered: "dataDelivered",
+  relied: "licenceUsed",
+  checked: "licenceChecked",
+  suspended: "licenceSuspended",
+  resumed: "licenceResumed",
+};
 
-/** Who states what, in plain words. The submitter need not be any of the parties that it names. */
+/** Who states what, in plain words and with its corrections. The submitter need not be any of the parties. */
 export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
-  const { form, record, stub } = leaf;
   const text = useText(COMMON_TEXT);
   const sentences: Partial<Record<string, string>> = useText(SENTENCES);
   const followUp = useFollowUpSentence(leaf);
+  const current = useInEffect(leaf);
+
+  const { form, record, stub } = current;
   if (!record) return <span class="muted">{form === "ledger" ? text.ofLedger : text.withheld}</span>;
-  const [template, body] = [sentences[sentenceName(leaf)], bodyOf(record)];
+
+  const act = actOf(current);
+  const template = sentences[act ? SENTENCE_OF_ACT[act] : (record.body.case ?? "")];
+  const body = bodyOf(record);
   if (!template || !body) {
     const values = { submitter: <Bureau number={stub.submitter} />, kind: <Kind number={stub.kind} /> };
     return <Fill text={text.otherKind} values={values} />;
   }
+
   const value = (name: string): JSX.Element | undefined => {
     const field = body.desc.field[name];
     return field && <FieldValue field={field} value={body.get(field)} />;
@@ -36,7 +47,7 @@ export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
   return (
     <span class="sentence">
       <Fill
-        text={text.states}
+        text={record === leaf.record ? text.states : text.statesAsCorrected}
         values={{
           submitter: (
             <b>

@@ -5,9 +5,19 @@ import { sha256 } from "@noble/hashes/sha2.js";
 
 import { RecordSchema } from "../gen/muniment/v1/record_pb";
 import { toHex } from "./bytes";
+import { fieldAt, isLeafField, withValue } from "./corrected-value";
 import { flagCodes } from "./flags";
-import { EXCHANGE_SIDES, KIND_NAMES } from "./kinds";
+import { EXCHANGE_SIDES, KIND_NAMES, kinds } from "./kinds";
 import type { Leaf } from "./leaf";
+
+/** The kinds whose corrected values replace the stated ones. A corrected grant or licence stays in force as it was. */
+const REPORTS = kinds(
+  "accessExecuted",
+  "subjectsListed",
+  "dataDelivered",
+  "deliveryAcknowledged",
+  "licenceUsed",
+);
 
 export interface Correction {
   /** The leaf of the correction itself. */
@@ -25,10 +35,15 @@ type Stated = Omit<Correction, "isReplaced">;
 /** A record's corrections, ascending. */
 export type Corrections = (record: Leaf) => Correction[];
 
-/** A path without the name of its target's kind. */
+/** A path without the name of its target's kind, and without the `index` of a citation. */
 function pathIn({ stub }: Leaf, field: string): string {
-  const prefix = `${KIND_NAMES.get(stub.kind) ?? ""}.`;
-  return (field.startsWith(prefix) ? field.slice(prefix.length) : field).replace(/\.index$/, "");
+  const kind = KIND_NAMES.get(stub.kind) ?? "";
+  const isInBody = field.startsWith(`${kind}.`) && !field.startsWith(`${kind}.occurred_at`);
+  const path = isInBody ? field.slice(kind.length + 1) : field;
+
+  const parent = path.replace(/\.index$/, "");
+  const named = fieldAt(kind, parent);
+  return named && isLeafField(named.field) ? parent : path;
 }
 
 function hasField(leaf: Leaf, path: string): boolean {
@@ -37,17 +52,17 @@ function hasField(leaf: Leaf, path: string): boolean {
   return fields.some(({ name }) => name === pathIn(leaf, path).split(".")[0]);
 }
 
-export function isRetry({ stub }: Leaf): boolean {
+function isRetry({ stub }: Leaf): boolean {
   return flagCodes(stub.verdict).includes("S04");
 }
 
 /** Any report may repeat an equal one. Flag S04 does not show them all, because the ledger forgets. */
-export function mayBeRetry({ stub }: Leaf): boolean {
+function mayBeRetry({ stub }: Leaf): boolean {
   return EXCHANGE_SIDES.has(stub.kind);
 }
 
 /** A digest that is equal for a report and its retries. */
-export function repetitionKey({ index, stub: { submitter }, record }: Leaf): string {
+function repetitionKey({ index, stub: { submitter }, record }: Leaf): string {
   if (!record) return String(index);
   const compared = create(RecordSchema, { submitter, occurredAt: record.occurredAt, body: record.body });
   return toHex(sha256(toBinary(RecordSchema, compared)));
@@ -62,6 +77,18 @@ export function correctionsOf(target: Leaf, stated: readonly Stated[]): Correcti
   return all.map((each) => ({ ...each, isReplaced: latest.get(each.field) !== each.index }));
 }
 
+/** A report with its corrections, or any other record as it is. */
+export function inEffect(leaf: Leaf, corrections: readonly Correction[]): Leaf {
+  if (!leaf.record || !REPORTS.has(leaf.stub.kind) || corrections.length === 0) return leaf;
+
+  let record = leaf.record;
+  for (const { field, value } of corrections) {
+    const named = fieldAt(KIND_NAMES.get(leaf.stub.kind) ?? "", field);
+    if (named) record = withValue(record, named, value);
+  }
+  return { ...leaf, record, stub: { ...leaf.stub, occurredAtMs: record.occurredAt?.fromMs ?? 0n } };
+}
+
 /**
  * The corrections among verified leaves. One counts only after its target, and from the same submitter. A
  * correction of a correction counts for the original, if it names `value` or one of the original's fields.
@@ -74,9 +101,13 @@ export function correctionsAmong(leaves: readonly Leaf[]): Corrections {
     if (target === undefined || target >= leaf.index) continue;
     byTarget.set(target, (byTarget.get(target) ?? new Map<bigint, Leaf>()).set(leaf.index, leaf));
   }
-  const retries = leaves
-    .filter((leaf) => byTarget.has(leaf.index) && mayBeRetry(leaf))
-    .map((leaf) => ({ index: leaf.index, key: repetitionKey(leaf) }));
+
+  const retries = new Map<string, Leaf[]>();
+  for (const leaf of leaves.filter((each) => byTarget.has(each.index) && mayBeRetry(each))) {
+    const key = repetitionKey(leaf);
+    retries.set(key, [...(retries.get(key) ?? []), leaf]);
+  }
+
   return (original) => {
     const direct = (target: bigint): Stated[] =>
       [...(byTarget.get(target)?.values() ?? [])].flatMap(({ index, stub, record }) => {
@@ -84,8 +115,8 @@ export function correctionsAmong(leaves: readonly Leaf[]): Corrections {
         const { field, value, reason } = record.body.value;
         return { index, field, value, reason };
       });
-    const key = retries.length > 0 && !isRetry(original) && repetitionKey(original);
-    const copies = retries.filter((each) => each.key === key && each.index > original.index);
+    const equals = retries.size > 0 && !isRetry(original) ? retries.get(repetitionKey(original)) : undefined;
+    const copies = equals?.filter(({ index }) => index > original.index) ?? [];
     const all = [...new Set([original, ...copies].map(({ index }) => index))].flatMap(direct);
     // The loop also visits what it appends, and so follows chains of any length.
     for (const corrected of original.record?.body.case === "corrected" ? [] : all) {

@@ -8,7 +8,7 @@ const FIRST_RULES = 4;
 
 const TYPE = "(outside-grant|attempt|over-quota|withdrawn|missing|differs|form)";
 const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d):([0-5]\d|60)(?:\.(\d+))?(Z|[+-](?:[01]\d|2[0-3]):[0-5]\d)$/;
-const YEAR_10000_MS = 253_402_300_800_000;
+export const YEAR_10000_MS = 253_402_300_800_000;
 const TEXT = ":(?: |$)(.*)";
 const REPLY = new RegExp(`^muniment/v1/reply (accept|(?:explain|deny)(?:-all)?) ${TYPE}${TEXT}`, "s");
 const CASE = new RegExp(`^muniment/v1/case against ([1-9]\\d*) ${TYPE} answer-by ([^ ]+?)${TEXT}`, "s");
@@ -51,7 +51,7 @@ export function statedCase({ stub, record }: Leaf): StatedCase | undefined {
 }
 
 /** RFC 3339. `Date.parse` alone takes 30 February, and no leap second. */
-function timeMs(time: string): number | undefined {
+export function timeMs(time: string): number | undefined {
   const [, minute = "", second, fraction = "", zone = ""] = TIME.exec(time.toUpperCase()) ?? [];
   const ms = Date.parse(minute + zone) + 1000 * Number(second) + Number(fraction.padEnd(3, "0").slice(0, 3));
   return ms >= 0 && ms < YEAR_10000_MS && new Date(`${minute}Z`).toISOString().startsWith(minute)

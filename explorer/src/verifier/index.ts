@@ -53,8 +53,10 @@ export type { Stub } from "./stub";
 export { FLAG_BITS, flagCodes, FLAGS, judgedFlags, type FlagCode, type Judged } from "./flags";
 export { caseIn, replyIn, statedCase, statedReply } from "./follow-up";
 export { KIND_NAMES } from "./kinds";
-export { accessOutcome, effectiveMs, partiesOf, reservationOf, type Reservation } from "./meaning";
-export { correctionsAmong, correctionsOf, type Correction, type Corrections } from "./corrections";
+export { actOf, consentOf, type Act, type Consent } from "./act";
+export { effectiveMs, partiesOf, reservationOf, type Reservation } from "./meaning";
+export { correctionsAmong, correctionsOf, inEffect, type Correction, type Corrections } from "./corrections";
+export { correctedValue, fieldAt, statedValue, type NamedField } from "./corrected-value";
 export { equal, toBase64, toHex } from "./bytes";
 
 // Decoding without a proof. Unlike the rest, these throw on bad input.

@@ -1,6 +1,6 @@
 // What a verifier must point out beside a valid record.
 
-import type { Outcome, Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
+import type { Record as LedgerRecord } from "../gen/muniment/v1/record_pb";
 import { fromUtf8, startsWith, U32_MAX } from "./bytes";
 import { flagCodes } from "./flags";
 import { kinds } from "./kinds";
@@ -48,11 +48,6 @@ export function partiesOf(record: LedgerRecord): { providers: string[]; consumer
   const named = (field: number): string[] =>
     terms.flatMap((term) => (term.field === field ? (fromUtf8(term.value) ?? []) : []));
   return { providers: named(TermField.provider), consumers: named(TermField.consumer) };
-}
-
-/** How an access ended. Other records have no outcome. */
-export function accessOutcome({ record }: Leaf): Outcome | undefined {
-  return record?.body.case === "accessExecuted" ? record.body.value.outcome : undefined;
 }
 
 /** When a change takes effect: never before the ledger accepted it. A record with X01 has no effect. */

@@ -2,8 +2,6 @@ import { create } from "@bufbuild/protobuf";
 import { expect, test } from "@playwright/test";
 
 import { RecordSchema } from "../../src/gen/muniment/v1/record_pb";
-import { FollowUps } from "../../src/package/follow-ups";
-import type { Row } from "../../src/package/row";
 import { caseIn, statedReply } from "../../src/verifier";
 import type { Leaf } from "../../src/verifier";
 
@@ -36,14 +34,4 @@ test("a case's deadline is RFC 3339, from 1970 to 9999", () => {
     "9999-12-31T23:59:59-01:00",
   ])
     expect(deadline(time), time).toBeUndefined();
-});
-
-test("a reply to all claims stands beside one submitter's records, up to its target", () => {
-  const rows = [1, 3, 1, 1].map((submitter, index) => ({ index: BigInt(index), stub: { submitter } }) as Row);
-  const followUps = new FollowUps();
-  followUps.add(
-    remark("muniment/v1/reply deny-all missing: x"),
-    new Map(rows.map((row) => [row.index, row])),
-  );
-  expect(rows.map((row) => followUps.hasReply(row))).toEqual([true, false, true, false]);
 });

@@ -205,8 +205,7 @@ impl Corrections {
     /// The version of a record by which it is selected and sorted: for a report, that with its corrections.
     #[must_use]
     pub fn in_effect<'a>(&self, found: &'a LedgerRecord) -> Cow<'a, LedgerRecord> {
-        let is_report = REPORTS.iter().any(|kind| kind.number() == found.stub.kind);
-        if !is_report || self.of(found).next().is_none() {
+        if !is_report(found) || self.of(found).next().is_none() {
             return Cow::Borrowed(found);
         }
         let Some(record) = self.current(found) else { return Cow::Borrowed(found) };
@@ -250,6 +249,12 @@ impl Corrections {
             .flatten()
             .filter(move |correction| correction.submitter == submitter)
     }
+}
+
+/// Whether a record's corrected values replace the stated ones.
+#[must_use]
+pub fn is_report(found: &LedgerRecord) -> bool {
+    REPORTS.iter().any(|kind| kind.number() == found.stub.kind)
 }
 
 /// A record after some of its corrections.

@@ -1,8 +1,8 @@
 //! Reads a ledger's records as one bureau may see them, with their names and corrections.
 //!
 //! Owns: a [`Source`] of records, and the [`Ledger`] that proves its answers complete; who owns a name at a leaf; a
-//! record's [`Corrections`]; turning typed names into questions ([`search`]); and the English [`words`] that all
-//! outputs share.
+//! record's [`Corrections`], and what it says was done ([`act`]); turning typed names into questions ([`search`]); and
+//! the English [`words`] that all outputs share.
 //!
 //! Guarantees: the owner of a name decides whose report counts and who owes one. So a proven read recomputes the
 //! owners by replaying the governance records, instead of asking a member.
@@ -20,6 +20,7 @@
 #![cfg_attr(not(test), warn(clippy::too_many_lines))]
 #![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
+pub mod act;
 pub mod corrections;
 mod error;
 mod flagged;

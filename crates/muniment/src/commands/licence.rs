@@ -79,9 +79,6 @@ pub(crate) struct ShowArguments {
     output: RowsFormat,
 }
 
-/// The relying party in a check that is not recorded.
-const UNNAMED_PARTY: &str = "org:unnamed";
-
 const NONE_IN_PERIOD: &str = "this licence has records, but none in that period: omit --since and --until";
 
 pub(crate) async fn run(client: &Client, command: LicenceCommand) -> anyhow::Result<Exit> {

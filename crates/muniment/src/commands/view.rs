@@ -4,10 +4,11 @@ use muniment_admin::outside::Request;
 use muniment_client::LedgerRecord;
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{CertificateBound, LicenceIssued, Outcome, Record, Role};
+use muniment_core::v1::{CertificateBound, LicenceIssued, Record, Role};
 use muniment_core::{Flag, Judged, Kind, Nature, Stub, UnixMillis, Verdict, parties};
 use muniment_io::utc;
 use muniment_reader::Bureaus;
+use muniment_reader::act::{Act, Consent};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -140,13 +141,29 @@ pub(super) fn end(ms: u64) -> String {
 
 /// What a record is about, as far as this caller may know.
 pub(super) fn about(record: &LedgerRecord, bureaus: &Bureaus) -> String {
-    if record.is_withheld() { "(withheld)".to_owned() } else { summary(record.record.as_ref(), bureaus) }
+    if record.is_withheld() {
+        "(withheld)".to_owned()
+    } else {
+        summary(&record.stub, record.record.as_ref(), bureaus)
+    }
 }
 
 /// What a record is about, in a few words.
-pub(crate) fn summary(record: Option<&Record>, bureaus: &Bureaus) -> String {
-    let about = subject(record, bureaus);
-    if record.is_some_and(is_proposal) { format!("proposed: {about}") } else { about }
+pub(crate) fn summary(stub: &Stub, record: Option<&Record>, bureaus: &Bureaus) -> String {
+    let mut about = subject(record, bureaus);
+    let Some(record) = record else { return about };
+
+    if let Some((_, qualifier)) = Act::of(stub, record).and_then(Act::qualifier) {
+        about = format!("{qualifier}: {about}");
+    }
+
+    // Whether a consent is missing depends on the issuer's later records, so only a finding says that.
+    if let Some(given @ Consent::Given) = Consent::of(stub, record, record) {
+        let (_, consent) = given.in_words();
+        about = format!("{about}, {consent}");
+    }
+
+    if is_proposal(record) { format!("proposed: {about}") } else { about }
 }
 
 /// Whether a record is a proposal: a change to the ledger's governance, or one made on another bureau's
@@ -213,14 +230,7 @@ pub(super) fn numbered_bureau(body: &Body) -> Option<u32> {
 
 fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
     match record.and_then(|record| record.body.as_ref()) {
-        Some(Body::AccessExecuted(access)) => {
-            let outcome = match access.outcome() {
-                Outcome::Refused => "refused: ",
-                Outcome::Failed => "failed: ",
-                Outcome::Succeeded | Outcome::Unspecified => "",
-            };
-            format!("{outcome}{} by {}", access.data_set, access.consumer)
-        }
+        Some(Body::AccessExecuted(access)) => format!("{} by {}", access.data_set, access.consumer),
         Some(Body::Corrected(correction)) => {
             let target = correction.target.unwrap_or_default().index;
             format!("{} of leaf {target} is {:?}", correction.field.escape_debug(), correction.value)

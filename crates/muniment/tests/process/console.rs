@@ -2,6 +2,7 @@
 
 mod county;
 mod floods;
+mod licences;
 mod person;
 mod server;
 mod sharing;

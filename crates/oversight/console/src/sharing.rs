@@ -11,14 +11,13 @@ use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
 use bytes::Bytes;
-use muniment_client::LicenceStatus;
 use muniment_core::identifier::Identifier;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_sharing::application::{Application, ApplicationFilter};
 use muniment_sharing::calendar::YearBasis;
 use muniment_sharing::catalogue::Search;
 use muniment_sharing::grant::{Grant, GrantFilter};
-use muniment_sharing::licence::Number;
+use muniment_sharing::licence::{LicenceState, Number, Terms};
 use muniment_sharing::waiting::{Agenda, GrantChange, Task, Urgency};
 use muniment_sharing::{Event, Sharing};
 use serde::{Deserialize, Serialize};
@@ -257,10 +256,10 @@ pub(crate) struct LicenceStateJson<'a> {
     number: &'a str,
     issuer: &'a str,
     has_owner: bool,
-    #[cfg_attr(test, ts(type = "LicenceStatus"))]
-    status: &'static str,
-    /// The current term and the future ones, if the bureau may read them.
-    terms: Vec<LicenceTermJson>,
+    #[cfg_attr(test, ts(type = "LicenceStateName"))]
+    state: &'static str,
+    /// The current term and the future ones. `null` if the bureau may not read them.
+    terms: Option<Vec<LicenceTermJson>>,
 }
 
 /// A licence's present state, by its typed issuer and number.
@@ -269,22 +268,17 @@ async fn licence(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let issuer = sharing.sought_party(&request.issuer)?;
     let number: Number = request.number.parse().map_err(|why| Failure::refused(Code::InvalidNumber, why))?;
 
-    let mut result = LicenceStateJson {
-        number: number.preferred(),
-        issuer: &issuer,
-        has_owner: sharing.parties.owner(&issuer).is_some(),
-        status: LicenceStatus::Unknown.name(),
-        terms: Vec::new(),
-    };
-
-    for spelled in number.spellings() {
-        let state = Box::pin(sharing.licence_state(&issuer, spelled)).await?;
-        if state.status != LicenceStatus::Unknown {
-            result.number = spelled;
-            result.status = state.status.name();
-            result.terms = state.licence.as_ref().map(LicenceTermJson::all_of).unwrap_or_default();
-            break;
-        }
-    }
-    respond_sorted(&result)
+    let LicenceState { checked, terms } =
+        Box::pin(sharing.licence_state(&issuer, number.spellings())).await?;
+    respond_sorted(&LicenceStateJson {
+        number: &checked.number,
+        issuer: &checked.issuer,
+        has_owner: checked.has_owner,
+        state: checked.state.name(),
+        terms: match terms {
+            Terms::None => Some(Vec::new()),
+            Terms::Withheld => None,
+            Terms::Readable(licence) => Some(LicenceTermJson::all_of(&licence)),
+        },
+    })
 }

@@ -3,12 +3,12 @@
 use std::any::TypeId;
 use std::collections::BTreeMap;
 
-use muniment_client::LicenceStatus;
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_findings::json::{EffectivenessJson, FindingsReportJson, InboxJson};
 use muniment_findings::reports::Review;
 use muniment_reader::GrantState;
 use muniment_reader::search::BureauNames;
+use muniment_sharing::licence;
 use ts_rs::{Config, TS, TypeVisitor};
 
 use crate::console::{confirm, person, prepare};
@@ -98,19 +98,10 @@ fn typescript() -> String {
         GrantState::Expired,
         GrantState::Revoked,
     ];
-    let licence_statuses = [
-        LicenceStatus::Valid,
-        LicenceStatus::Unknown,
-        LicenceStatus::NotYetValid,
-        LicenceStatus::Expired,
-        LicenceStatus::Suspended,
-        LicenceStatus::Revoked,
-        LicenceStatus::CannotTell,
-    ];
     all.declare_names("Answer", &Answer::ALL.map(Answer::name));
     all.declare_names("FindingType", &FindingType::ALL.map(FindingType::name));
     all.declare_names("GrantState", &grant_states.map(GrantState::name));
-    all.declare_names("LicenceStatus", &licence_statuses.map(LicenceStatus::name));
+    all.declare_names("LicenceStateName", &licence::State::ALL.map(licence::State::name));
 
     let parts: Vec<String> = std::iter::once(HEAD.to_owned()).chain(all.by_name.into_values()).collect();
     parts.join("\n")

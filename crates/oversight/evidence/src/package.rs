@@ -2,6 +2,7 @@
 
 pub(crate) mod bureaus;
 pub(crate) mod catalogue;
+mod corrected;
 mod directory;
 pub(crate) mod entry;
 mod files;
@@ -10,6 +11,8 @@ mod listing;
 pub(crate) mod manifest;
 pub(crate) mod parties;
 pub(crate) mod roster;
+#[cfg(test)]
+mod vectors;
 mod verifier;
 pub(crate) mod writer;
 mod zip;
@@ -21,6 +24,7 @@ use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::verify::ReceiptVerifier;
 use muniment_core::{BureauNumber, LeafIndex, LedgerId, TreeSize, Verdict};
+use muniment_reader::Corrections;
 
 pub use self::bureaus::{Agreement, Bureaus, Title};
 use self::entry::Entry;
@@ -84,7 +88,7 @@ pub struct StampCounts {
     pub not_stamped: usize,
 }
 
-/// A package whose files passed every check. It keeps no record in memory.
+/// A package whose files passed every check. It keeps only corrections, replies and cases in memory.
 #[derive(Debug)]
 pub struct Package {
     files: Files,
@@ -96,6 +100,7 @@ pub struct Package {
     pub(crate) parties: BTreeSet<String>,
     pub(crate) catalogue: catalogue::Catalogue,
     pub(crate) follow_up: follow_up::FollowUp,
+    corrections: Corrections,
     /// The official names that it proves.
     pub bureaus: Bureaus,
     /// The ledger's members over time, which follow from its ID.

@@ -63,7 +63,7 @@ pub fn write(
         let (matches, added): (Vec<_>, Vec<_>) = package.case_records().partition(|(_, row)| row.is_match);
         for (done, (leaf, row)) in matches.into_iter().chain(added).enumerate() {
             step(done);
-            writeln!(page, "{}", front::table_row((package, &directory), row, &receipt(leaf)?.0))?;
+            writeln!(page, "{}", front::table_row((package, &directory), row, &receipt(leaf)?.0)?)?;
         }
         writeln!(page, "</table>")?;
     }

@@ -7,10 +7,11 @@ mod search;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use muniment_client::LedgerRecord;
-use muniment_core::tag::{TagKeys, Year};
+use muniment_core::tag::{Person, TagKeys, Year};
 use muniment_core::v1::Side;
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, LeafIndex, UnixMillis};
+use muniment_reader::act::Tally;
 use muniment_reader::corrections::copies::content;
 use muniment_reader::statement::Statement;
 use muniment_reader::{Bureaus, Result, Source};
@@ -22,6 +23,9 @@ use crate::RequestError;
 use crate::finding::Finding;
 use crate::read::Evaluator;
 use crate::view::View;
+
+/// The scheme of resident numbers. It is the only one that is known not to be mistyped.
+pub const RESIDENT_SCHEME: &str = "cn-id";
 
 /// Two sides' reports with one exchange ID are one use if their times differ by no more than this.
 const SIDES_APART_MS: u64 = 60 * 60 * 1_000;
@@ -43,10 +47,24 @@ pub struct Usage {
     pub not_covered: Vec<(&'static str, String)>,
     /// Whether a case or a reply that the bureau may not read could have cleared or established a misuse.
     pub may_lack_decisions: bool,
+    /// Whether any record has one of the person's tags.
+    has_records: bool,
     /// The tree size that it covers, in words.
     pub extent: String,
     /// The bureaus' names.
     pub bureaus: Bureaus,
+}
+
+/// How many entries of a list are of each sort. They add up to its length.
+#[derive(Debug, Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS), ts(rename = "PersonCounts"))]
+pub struct Counts {
+    /// The accesses that were served, and the reliances on a licence.
+    pub uses: usize,
+    /// The checks of a licence.
+    pub checks: usize,
+    /// The accesses that were refused or failed.
+    pub attempts: usize,
 }
 
 /// One access to the person's data, or one use of the person's licence.
@@ -94,6 +112,7 @@ impl Usage {
         let mut search = Search::new(&mut evaluator, keys.bureau());
         let corrected = Box::pin(search.uses(tags)).await?;
         let not_covered = gaps(keys, &history.destroyed, &search);
+        let has_records = !search.stated.is_empty();
 
         // A retry still has the values that were corrected in the first report, and so must not count.
         let reported = search
@@ -125,9 +144,32 @@ impl Usage {
             uses,
             not_covered,
             may_lack_decisions,
+            has_records,
             extent: evaluator.basis.extent,
             bureaus: evaluator.bureaus,
         })
+    }
+
+    /// Counts the list.
+    #[must_use]
+    pub fn counts(&self) -> Counts {
+        let count = |tally| self.uses.iter().filter(|used| used.view.tally() == Some(tally)).count();
+        Counts { uses: count(Tally::Use), checks: count(Tally::Check), attempts: count(Tally::Attempt) }
+    }
+
+    /// Whether the list may be empty only because the identifier's scheme is mistyped. Tags do not show which schemes
+    /// a bureau uses.
+    #[must_use]
+    pub fn is_scheme_doubtful(&self, person: &Person) -> bool {
+        let scheme = person.expose().split(':').next();
+        !self.has_records && scheme != Some(RESIDENT_SCHEME)
+    }
+}
+
+impl Use {
+    /// The findings about the use itself. Those about how it was reported do not concern the person.
+    pub fn findings(&self) -> impl Iterator<Item = &Finding> {
+        self.view.findings.iter().filter(|finding| finding.is_about_use() && !finding.is_moved)
     }
 }
 

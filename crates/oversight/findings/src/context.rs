@@ -97,6 +97,7 @@ impl Context {
         self.add_answers(found, &mut view);
 
         noticed.mark_other_days(&mut view.findings);
+        view.describe(found);
         View { corrections: self.corrections.printed(found), ..view }
     }
 

@@ -6,6 +6,7 @@
 use serde::ser::Error as _;
 use serde::{Serialize, Serializer};
 
+pub use crate::finding::json::FindingJson;
 pub use crate::follow_up::case::CaseJson;
 pub use crate::reports::effectiveness::EffectivenessJson;
 pub use crate::reports::findings::FindingsReportJson;

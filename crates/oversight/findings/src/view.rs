@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
-use muniment_core::{LeafIndex, UnixMillis, Verdict};
-use muniment_reader::corrections::Corrected;
+use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict};
+use muniment_reader::act::{Act, Consent, Tally};
+use muniment_reader::corrections::{Corrected, is_report};
 use muniment_reader::statement::{CONSUMER, PROVIDER};
 use muniment_reader::words::flags;
 use muniment_reader::{Bureaus, Party};
@@ -111,6 +112,10 @@ pub struct View {
     pub submitter: u32,
     /// `None` if the record is withheld, or the ledger wrote it.
     pub voice: Option<Voice>,
+    /// What it says was done, after its corrections.
+    pub act: Option<Act>,
+    /// The holder's consent, if it is the use of a licence.
+    pub consent: Option<Consent>,
     /// Its corrections, oldest first.
     pub corrections: Vec<Corrected>,
     /// The flags of the corrected values, if they were rechecked.
@@ -138,6 +143,8 @@ impl View {
             leaf: found.leaf,
             submitter: found.stub.submitter.0,
             voice: None,
+            act: None,
+            consent: None,
             corrections: Vec::new(),
             rechecked: None,
             findings: Vec::new(),
@@ -154,6 +161,29 @@ impl View {
     #[must_use]
     pub fn current<'a>(&'a self, found: &'a LedgerRecord) -> Option<&'a Record> {
         self.corrected.as_ref().or(found.record.as_ref())
+    }
+
+    /// Sets what the record says was done. Its findings must be complete.
+    pub(crate) fn describe(&mut self, found: &LedgerRecord) {
+        let Some(stated) = &found.record else { return };
+        let in_effect = self.corrected.as_ref().filter(|_| is_report(found)).unwrap_or(stated);
+
+        let lacks_consent =
+            |finding: &Finding| finding.is_in_the_records() && Verdict(finding.flags).has(Flag::L02);
+        let is_excused =
+            self.remarks.contains(&Remark::ClearedByIssuer) && !self.findings.iter().any(lacks_consent);
+
+        self.act = Act::of(&found.stub, in_effect);
+        self.consent = match Consent::of(&found.stub, stated, in_effect) {
+            Some(Consent::Missing) if is_excused => None,
+            consent => consent,
+        };
+    }
+
+    /// The count to which the record adds.
+    #[must_use]
+    pub fn tally(&self) -> Option<Tally> {
+        self.act?.tally()
     }
 
     /// The party for which it speaks.
@@ -213,6 +243,9 @@ impl View {
             voice: self.voice,
             name: party.map(|party| party.name.as_str()),
             owner: party.and_then(owner),
+            act: self.act,
+            counts_as: self.tally(),
+            consent: self.consent,
             corrections: &self.corrections,
             rechecked_flags: self.rechecked.map(flags),
             findings: self.findings.iter().map(|finding| finding.json(bureaus)).collect(),
@@ -233,6 +266,9 @@ pub struct ViewJson<'a> {
     /// The name for which the record speaks.
     name: Option<&'a str>,
     owner: Option<u32>,
+    act: Option<Act>,
+    counts_as: Option<Tally>,
+    consent: Option<Consent>,
     corrections: &'a [Corrected],
     rechecked_flags: Option<Vec<String>>,
     findings: Vec<FindingJson<'a>>,

@@ -5,6 +5,7 @@ mod issue;
 mod lookup;
 mod number;
 mod renewal;
+mod state;
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
@@ -14,9 +15,9 @@ use muniment_state_machine::rules::{ReplayedLicence, ReplayedTerm};
 use muniment_state_machine::state::period::Period;
 
 pub use self::issue::Issue;
-pub use self::lookup::LicenceState;
 pub use self::number::Number;
 pub use self::renewal::Renewal;
+pub use self::state::{Checked, LicenceState, State, Terms, UNNAMED_PARTY};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::{Draft, Error, Result, Sharing};
 

@@ -33,6 +33,7 @@ interface Words {
 
 function observation({ type, flags }: Finding, { observations, topics }: Text): string {
   if (isAboutUse({ type }) && flags.length === 0) return observations.questioned;
+  if (type === "withdrawn" && flags.join() === "L02") return observations.unconsented;
   if (type !== "outside_grant") return topics[type];
 
   if (flags.includes("A01")) return observations.uncited;

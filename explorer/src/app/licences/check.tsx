@@ -9,7 +9,8 @@ import { Kind } from "../../gen/muniment/v1/verdict_pb";
 import { LICENCE_TEXT } from "../../text/licence";
 import { SCHEMA_TEXT } from "../../text/schema";
 import { SHELL_TEXT } from "../../text/shell";
-import { Kind as KindName, Named, Quoted } from "../../ui/inline";
+import { KindOrAct } from "../../ui/act";
+import { Named, Quoted } from "../../ui/inline";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Paged, Table } from "../../ui/table";
@@ -126,7 +127,7 @@ function RecentCard({ bureau }: { bureau: number }): JSX.Element {
       ),
     },
     { name: field("issuer"), cell: ({ issuer }) => <Named kind="party" name={issuer} /> },
-    { name: text.change, cell: ({ leaf }) => <KindName number={leaf.stub.kind} /> },
+    { name: text.change, cell: ({ leaf }) => <KindOrAct leaf={leaf} /> },
     {
       name: text.day,
       cell: ({ leaf }) => <span class="time">{localDate(Number(leaf.stub.acceptedAtMs))}</span>,

@@ -2,17 +2,20 @@
 
 import { create } from "@bufbuild/protobuf";
 import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
 
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
 import { ownerOf } from "../../names/owner";
 import { LICENCE_TEXT } from "../../text/licence";
 import { RECORD_TEXT } from "../../text/record";
 import { SCHEMA_TEXT } from "../../text/schema";
+import { CorrectionsContext } from "../../ui/corrections";
 import { Named } from "../../ui/inline";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
-import type { Leaf } from "../../verifier";
+import { inEffect } from "../../verifier";
+import type { Corrections, Leaf } from "../../verifier";
 import { useDirectory } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { askInParts } from "../data/merged";
@@ -24,32 +27,31 @@ import { Viewed } from "../views/viewed";
 import { CheckForm } from "./check";
 import { LicenceCard, printedNumber, readLicence } from "./state";
 
-function issuerOf({ record }: Leaf): string | undefined {
-  return record?.body.value && "issuer" in record.body.value ? record.body.value.issuer : undefined;
+function issuerOf(leaf: Leaf, corrections: Corrections): string | undefined {
+  const body = inEffect(leaf, corrections(leaf)).record?.body.value;
+  return body && "issuer" in body ? body.issuer : undefined;
 }
 
-function issuersOf(leaves: readonly Leaf[]): string[] {
-  return [...new Set(leaves.flatMap((leaf) => issuerOf(leaf) ?? []))];
+function useIssuers(leaves: readonly Leaf[]): string[] {
+  const corrections = useContext(CorrectionsContext);
+  return [...new Set(leaves.flatMap((leaf) => issuerOf(leaf, corrections) ?? []))];
 }
 
 /** A disclosure names no issuer, and is in each timeline. */
 function Timelines({ leaves }: { leaves: readonly Leaf[] }): JSX.Element {
   const schema = useText(SCHEMA_TEXT);
-  const issuers = issuersOf(leaves);
+  const corrections = useContext(CorrectionsContext);
+  const issuers = useIssuers(leaves);
 
   const timeline = (issuer: string): JSX.Element => (
     <div key={issuer} class="stack">
       <h3>
         {schema.field("issuer")} · <Named kind="party" name={issuer} />
       </h3>
-      <Timeline leaves={leaves.filter((leaf) => (issuerOf(leaf) ?? issuer) === issuer)} />
+      <Timeline leaves={leaves.filter((leaf) => (issuerOf(leaf, corrections) ?? issuer) === issuer)} />
     </div>
   );
-  return (
-    <Viewed leaves={leaves}>
-      {issuers.length > 0 ? issuers.map(timeline) : <Timeline leaves={leaves} />}
-    </Viewed>
-  );
+  return issuers.length > 0 ? <>{issuers.map(timeline)}</> : <Timeline leaves={leaves} />;
 }
 
 function FoundState({
@@ -67,17 +69,10 @@ function FoundState({
   );
 }
 
-/** With `showsStates`, it begins with the state for each issuer that the records name. */
-function History({ number, showsStates }: { number: string; showsStates: boolean }): JSX.Element {
-  const text = useText(RECORD_TEXT);
-  const ledger = useLedger();
+/** The state for each issuer that the records name. */
+function FoundStates({ number, leaves }: { number: string; leaves: readonly Leaf[] }): JSX.Element {
   const { bureaus } = useDirectory();
-  const search = useSearch((options) =>
-    askInParts(ledger, create(QuestionSchema, { licences: [number] }), options),
-  );
-
-  const found = search.load.state === "ready" ? search.load.value?.leaves : undefined;
-  const named = showsStates ? issuersOf(found ?? []) : [];
+  const named = useIssuers(leaves);
 
   // Any bureau can record a licence for an issuer without an owner, so such a one never stands beside a real one.
   const owned = named.filter((issuer) => ownerOf(issuer, bureaus) !== undefined);
@@ -88,12 +83,27 @@ function History({ number, showsStates }: { number: string; showsStates: boolean
       {issuers.map((issuer) => (
         <FoundState key={issuer} issuer={issuer} number={number} isOneOfSeveral={issuers.length > 1} />
       ))}
+    </>
+  );
+}
+
+function History({ number, showsStates }: { number: string; showsStates: boolean }): JSX.Element {
+  const text = useText(RECORD_TEXT);
+  const ledger = useLedger();
+  const search = useSearch((options) =>
+    askInParts(ledger, create(QuestionSchema, { licences: [number] }), options),
+  );
+  const found = (search.load.state === "ready" ? search.load.value?.leaves : undefined) ?? [];
+
+  return (
+    <Viewed leaves={found}>
+      {showsStates && <FoundStates number={number} leaves={found} />}
       <Card title={text.timeline}>
         <SearchOutcome search={search} isImplied>
           {({ leaves }) => leaves.length > 0 && <Timelines leaves={leaves} />}
         </SearchOutcome>
       </Card>
-    </>
+    </Viewed>
   );
 }
 

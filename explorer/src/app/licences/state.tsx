@@ -12,11 +12,16 @@ import type { Tone } from "../../ui/status";
 import { dayOrMinute } from "../../ui/time";
 import { callLocal } from "../data/api";
 import { useDirectory } from "../data/directory";
-import type { LicenceState, LicenceStatus, LicenceTerm } from "../generated/json";
+import type { LicenceState, LicenceStateName, LicenceTerm } from "../generated/json";
 import { PartyFact } from "../sharing/facts";
 
-const TONES: Partial<Record<LicenceStatus, Tone>> = {
+const TONES: Record<LicenceStateName, Tone> = {
   valid: "good",
+  consent_missing: "warning",
+  not_yet_valid: "bad",
+  expired: "bad",
+  suspended: "bad",
+  revoked: "bad",
   unknown: "warning",
   cannot_tell: "warning",
 };
@@ -70,20 +75,21 @@ export function LicenceCard({
 }): JSX.Element {
   const text = useText(LICENCE_TEXT);
   const { titles } = useDirectory();
-  const [title, advice] = text.statuses[state.status];
+  const [title, advice] = text.states[state.state];
 
   return (
     <Card title={isOneOfSeveral ? `${text.now} · ${titles.party(state.issuer) || state.issuer}` : text.now}>
-      <Notice tone={TONES[state.status] ?? "bad"} title={title} isState>
+      <Notice tone={TONES[state.state]} title={title} isState>
         <p>{advice}</p>
       </Notice>
       {!state.has_owner && <Notice tone="warning" title={text.noOwner} />}
       <Facts>
         <PartyFact field="issuer" name={state.issuer} />
-        {state.terms.map((term) => (
+        {state.terms?.map((term) => (
           <TermFacts key={term.period.from_ms} term={term} />
         ))}
       </Facts>
+      {state.terms === null && <p class="muted">{text.termsWithheld}</p>}
     </Card>
   );
 }

@@ -10,9 +10,8 @@ import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { dayOrMinute, localDate } from "../../ui/time";
 import { shortened } from "../cases/remark";
-import { isAboutUse, isUndecided } from "../findings/finding";
 import { useFindingWords } from "../findings/words";
-import type { PersonUse, Usage as SentUsage } from "../generated/json";
+import type { Finding, PersonUse, Usage as SentUsage } from "../generated/json";
 import { printedNumber } from "../licences/state";
 import { Texts } from "../sharing/inline";
 
@@ -20,22 +19,37 @@ export interface Usage extends Omit<SentUsage, "not_covered"> {
   readonly not_covered: readonly (keyof typeof PERSON_TEXT.en.gaps)[];
 }
 
-function Remarks({ use: { view, outcome, reporter }, own }: { use: PersonUse; own: number }): JSX.Element {
+function FindingState({ finding }: { finding: Finding }): JSX.Element {
+  const text = useText(PERSON_TEXT);
+  const { concerned, heading } = useFindingWords();
+
+  switch (finding.state) {
+    case "open":
+    case "answered":
+      return <span>{text.inQuestion(heading(finding))}</span>;
+    case "established":
+      // A correction can change the user after a misuse was established, so the bureau is named.
+      return <b>{text.established(concerned(finding.bureau))}</b>;
+    case "cleared":
+      return <span>{text.cleared}</span>;
+  }
+}
+
+function Remarks({ use, own }: { use: PersonUse; own: number }): JSX.Element {
   const text = useText(PERSON_TEXT);
   const schema = useText(SCHEMA_TEXT);
   const { concerned } = useFindingWords();
 
-  // A correction can change the user after a misuse was established, so the bureau is named.
-  const findings = view.findings.filter(isAboutUse);
-  const misuse = findings.find(({ state }) => state === "established");
-
   return (
     <div class="lines">
-      {outcome && <span>{schema.value(outcome.toUpperCase())}</span>}
-      {misuse && <b>{text.established(concerned(misuse.bureau))}</b>}
-      {!misuse && findings.some(isUndecided) && <span>{text.undecided}</span>}
-      {reporter !== own && <span>{text.reportedBy(concerned(reporter))}</span>}
-      {view.corrections.length > 0 && <span>{text.corrected}</span>}
+      {use.outcome && <span>{schema.value(use.outcome.toUpperCase())}</span>}
+      {use.consent && <span>{text.consent[use.consent]}</span>}
+      {use.findings.map((finding) => (
+        <FindingState finding={finding} />
+      ))}
+      {use.may_be_decided && <span>{text.mayBeDecided}</span>}
+      {use.reporter !== own && <span>{text.reportedBy(concerned(use.reporter))}</span>}
+      {use.corrected && <span>{text.corrected}</span>}
     </div>
   );
 }
@@ -77,6 +91,7 @@ export function Letter({ bureau, ending, usage }: Props): JSX.Element {
     { name: text.reference, cell: ({ leaf }) => leaf, isNumber: true },
   ];
 
+  const { checks, attempts } = usage.counts;
   const values = {
     bureau: <Bureau number={bureau} />,
     ending: <Quoted text={ending} />,
@@ -90,7 +105,8 @@ export function Letter({ bureau, ending, usage }: Props): JSX.Element {
       </div>
       <h2>{text.letter}</h2>
       <p>
-        <Fill text={text.opening} values={values} /> <b>{text.found(usage.uses.length)}</b>
+        <Fill text={text.opening} values={values} /> <b>{text.found(usage.counts.uses)}</b>{" "}
+        {checks > 0 && text.checks(checks)} {attempts > 0 && text.attempts(attempts)}
       </p>
       {usage.uses.length > 0 && <Table columns={columns} rows={usage.uses} rowKey={({ leaf }) => leaf} />}
       <h3>{text.notCovered}</h3>

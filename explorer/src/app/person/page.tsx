@@ -20,12 +20,18 @@ import type { Usage } from "./letter";
 const ENDING_CHARACTERS = 4;
 
 function Answer({ bureau, identifier }: { bureau: number; identifier: string }): JSX.Element {
+  const text = useText(PERSON_TEXT);
   const load = useLoad((signal) => callLocal<Usage>("person", { identifier }, signal));
 
   return (
     <Loaded load={load}>
       {(usage) => (
         <>
+          {usage.scheme_doubtful && (
+            <Notice tone="warning" title={text.doubtfulScheme}>
+              <p>{text.checkScheme}</p>
+            </Notice>
+          )}
           <PrintButton />
           <Letter
             bureau={bureau}

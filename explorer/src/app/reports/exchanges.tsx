@@ -5,7 +5,8 @@ import type { JSX } from "preact";
 import { ownerOf } from "../../names/owner";
 import { RECONCILIATION_TEXT } from "../../text/reconciliation";
 import { SCHEMA_TEXT } from "../../text/schema";
-import { CorrectionNote } from "../../ui/corrections";
+import { CorrectionNote } from "../../ui/correction-notes";
+import { CorrectedValue } from "../../ui/fields";
 import { Bureau, Fill, Named, Quoted, Reference, Time } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
@@ -47,8 +48,9 @@ function Reported({ report }: { report: SideReport }): JSX.Element {
     const isReplaced = report.corrections.slice(at + 1).some((later) => later.field === field);
     return (
       <CorrectionNote
+        kind="access_executed"
         correction={{ index: leaf, field, value, reason: "", isReplaced }}
-        was={was ? <Quoted text={was} /> : undefined}
+        was={was ? <CorrectedValue kind="access_executed" path={field} text={was} /> : undefined}
       />
     );
   };

@@ -5,6 +5,7 @@ import { useContext } from "preact/hooks";
 
 import { COMMON_TEXT } from "../../text/common";
 import { FINDING_TEXT } from "../../text/finding";
+import { ConsentNote } from "../../ui/act";
 import { useFlagMeaning } from "../../ui/flags";
 import { useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
@@ -71,6 +72,7 @@ export function ViewNotes({ leaf }: { leaf: Leaf }): JSX.Element {
   ];
   return (
     <>
+      <ConsentNote consent={view?.consent} />
       <FindingNotes leaf={leaf} />
       {notes.length > 0 && <div class="lines view">{notes}</div>}
     </>

@@ -33,8 +33,8 @@ interface Props {
 }
 
 /** Flagged records first, then corrected ones. */
-function byUrgency(rows: readonly Row[]): Row[] {
-  const rank = (row: Row): number => (isFlagged(row) ? 0 : row.correctedBy.length > 0 ? 1 : 2);
+function byUrgency(of: Package, rows: readonly Row[]): Row[] {
+  const rank = (row: Row): number => (isFlagged(row) ? 0 : of.corrections(row).length > 0 ? 1 : 2);
   return [...rows].sort((one, other) => rank(one) - rank(other));
 }
 
@@ -79,7 +79,7 @@ function Counts({ of, rows }: Props): JSX.Element {
       <Fact name={text.counts.all}>{grouped(rows.length)}</Fact>
       {of.answer && count(text.counts.related, ({ isMatch }) => !isMatch)}
       {count(text.counts.withheld, ({ form }) => form === "withheld")}
-      {count(text.counts.corrected, ({ correctedBy }) => correctedBy.length > 0)}
+      {count(text.counts.corrected, (row) => of.corrections(row).length > 0)}
       {rows.length > 0 && (
         <Fact name={common.submitter}>
           <Bureaus numbers={rows.map(({ stub }) => stub.submitter)} />
@@ -140,7 +140,9 @@ export function PackageCertificate({
 }): JSX.Element {
   const [text, offline, common] = [useText(PACKAGE_TEXT), useText(OFFLINE_TEXT), useText(COMMON_TEXT)];
   const [wantsMore, setMore] = useState(false);
-  const [of, urgent, count] = [verified.package, byUrgency(rows), wantsMore ? ROWS_MAX : ROWS_DEFAULT_MAX];
+  const of = verified.package;
+  const urgent = byUrgency(of, rows);
+  const count = wantsMore ? ROWS_MAX : ROWS_DEFAULT_MAX;
   const shown = urgent.slice(0, count).sort((one, other) => Number(one.index - other.index));
   const omitted = urgent.slice(count);
   const listed =

@@ -6,7 +6,7 @@ import type { Listed, Package } from "../../package";
 import { COMMON_TEXT } from "../../text/common";
 import { PACKAGE_TEXT } from "../../text/package";
 import { Bureau, Fill, fill, Quoted, RecordLinks } from "../../ui/inline";
-import type { Surroundings } from "../../ui/inline";
+import type { NameKind, Surroundings } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
@@ -15,24 +15,30 @@ import { bureauCode } from "../../verifier";
 export function useSurroundings({ roster, official }: Package, directory: readonly Listed[]): Surroundings {
   const { bracketed } = useText(COMMON_TEXT);
 
-  const labels = new Map<string, string>();
-  for (const { kind, code, bureau, text, isAmbiguous } of directory) {
-    const label = isAmbiguous ? text + fill(bracketed, () => code).join("") : text;
-    labels.set(`${kind} ${kind === "bureau" ? bureau : code}`, label);
-  }
+  const entries = new Map(
+    directory.map((listed) => [
+      `${listed.kind} ${listed.kind === "bureau" ? listed.bureau : listed.code}`,
+      listed,
+    ]),
+  );
+  const entryOf = (kind: NameKind, name: string): Listed | undefined => {
+    const bureau = kind === "party" ? official.bureauOf(name) : undefined;
+    return entries.get(bureau === undefined ? `${kind} ${name}` : `bureau ${bureau}`);
+  };
 
-  const party = (name: string): string | undefined => {
-    const bureau = official.bureauOf(name);
-    return labels.get(bureau === undefined ? `party ${name}` : `bureau ${bureau}`);
+  const bureauTitle = (bureau: number): string | undefined => {
+    const listed = entries.get(`bureau ${bureau}`);
+    return listed?.isAmbiguous ? listed.text + fill(bracketed, () => listed.code).join("") : listed?.text;
   };
   return {
     bureauCode: (bureau) => bureauCode(roster.trust, bureau) ?? official.codes.get(bureau),
     titles: {
-      bureau: (bureau) => labels.get(`bureau ${bureau}`),
-      party,
-      dataSet: (code) => labels.get(`dataSet ${code}`),
+      bureau: bureauTitle,
+      party: (name) => entryOf("party", name)?.text,
+      dataSet: (code) => entryOf("dataSet", code)?.text,
     },
     hidesCodes: true,
+    isAmbiguous: (kind, name) => entryOf(kind, name)?.isAmbiguous ?? false,
   };
 }
 

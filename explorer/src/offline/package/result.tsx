@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 
 import { directoryOf } from "../../package";
-import type { Package, Progress, Row } from "../../package";
+import type { Progress } from "../../package";
 import { COMMON_TEXT } from "../../text/common";
 import { OFFLINE_TEXT } from "../../text/offline";
 import { PACKAGE_TEXT } from "../../text/package";
@@ -13,20 +13,17 @@ import { SurroundingsContext } from "../../ui/inline";
 import { Card } from "../../ui/layout";
 import { LeafTable } from "../../ui/leaf-table";
 import { useText } from "../../ui/preferences";
-import { Loading } from "../../ui/status";
-import { Reason, VerifiedMark } from "../../ui/steps";
+import { VerifiedMark } from "../../ui/steps";
 import { Paged } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
-import { ANSWER_STEPS, correctionsAmong, RECEIPT_STEPS } from "../../verifier";
-import type { Leaf } from "../../verifier";
+import { ANSWER_STEPS, RECEIPT_STEPS } from "../../verifier";
 import { Refused, RefusedByError } from "../refused";
 import { PackageCertificate } from "./certificate";
 import { checkPackage } from "./check";
 import type { Verified } from "./check";
 import { PackageFailure } from "./failure";
-import { FollowUpNotes } from "./follow-up-notes";
 import { useSurroundings } from "./names";
-import { ThirdPartyNote } from "./third-party-note";
+import { RecordNotes } from "./record-notes";
 
 function Working({ progress }: { progress: Progress | undefined }): JSX.Element {
   const name = useText(PACKAGE_TEXT).phases[progress?.phase ?? "archive"];
@@ -35,38 +32,6 @@ function Working({ progress }: { progress: Progress | undefined }): JSX.Element 
       <p role="status">{name}</p>
       <progress aria-label={name} value={progress?.done ?? 0} max={progress?.total ?? 1} />
     </div>
-  );
-}
-
-/** What some records say, with their corrections, replies and cases. */
-function RecordPage({ from, rows }: { from: Package; rows: readonly Row[] }): JSX.Element {
-  const load = useLoad(async () => {
-    const leaves: Leaf[] = [];
-    const indices = new Set([
-      ...rows.map(({ index }) => index),
-      ...rows.flatMap((row) => [...row.retries, ...from.followUps.of(row)]),
-    ]);
-    // The loop also visits what it adds, and so reaches the corrections of corrections.
-    for (const index of indices) {
-      leaves.push(await from.leaf(index));
-      for (const correction of from.records.get(index)?.correctedBy ?? []) indices.add(correction);
-    }
-    return leaves;
-  });
-  if (load.state === "loading") return <Loading />;
-  if (load.state === "failed") return <Reason text={String(load.error)} />;
-  return (
-    <CorrectionsContext.Provider value={correctionsAmong(load.value)}>
-      <LeafTable
-        leaves={load.value.slice(0, rows.length)}
-        notes={(leaf) => (
-          <>
-            <ThirdPartyNote index={leaf.index} from={from} />
-            <FollowUpNotes of={leaf} from={from} among={load.value} />
-          </>
-        )}
-      />
-    </CorrectionsContext.Provider>
   );
 }
 
@@ -93,16 +58,18 @@ function Valid({ verified }: { verified: Verified }): JSX.Element {
           </button>
         </p>
       </div>
-      <PackageCertificate verified={verified} rows={rows} directory={directory} />
-      {rows.length > 0 && (
-        <div class="screen-only">
-          <Card title={common.details}>
-            <Paged items={rows}>
-              {(page) => <RecordPage key={String(page[0]?.index)} from={of} rows={page} />}
-            </Paged>
-          </Card>
-        </div>
-      )}
+      <CorrectionsContext.Provider value={of.corrections}>
+        <PackageCertificate verified={verified} rows={rows} directory={directory} />
+        {rows.length > 0 && (
+          <div class="screen-only">
+            <Card title={common.details}>
+              <Paged items={rows}>
+                {(page) => <LeafTable leaves={page} notes={(leaf) => <RecordNotes of={leaf} from={of} />} />}
+              </Paged>
+            </Card>
+          </div>
+        )}
+      </CorrectionsContext.Provider>
     </SurroundingsContext.Provider>
   );
 }

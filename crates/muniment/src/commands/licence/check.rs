@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, bail};
+use anyhow::bail;
 use clap::{Args, ValueEnum};
-use muniment_client::{Client, LicenceCheck, LicenceCheckOptions, LicenceStatus};
+use muniment_client::{Client, LicenceStatus};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, LicenceUse, LicenceUsed, Record, Time};
 use muniment_core::{UnixMillis, spelling};
@@ -12,12 +12,13 @@ use muniment_io::{UsageError, console, utc};
 use muniment_proto::submission::Level;
 use muniment_reader::search::Spellings;
 use muniment_reader::{Bureaus, Parties};
+use muniment_sharing::licence::{Checked, State, UNNAMED_PARTY};
 use serde::Serialize;
 
 use super::unquoted::Unquoted;
-use super::{UNNAMED_PARTY, of_one_owner, sought_issuer, sought_number};
+use super::{of_one_owner, sought_issuer, sought_number};
 use crate::commands::record::{Outcome, OutcomeJson, submit_prepared};
-use crate::commands::sharing::open;
+use crate::commands::sharing::{Lines, open};
 use crate::commands::submission::Origin;
 use crate::commands::{period, query, stale, view};
 use crate::exit::Exit;
@@ -103,15 +104,14 @@ impl CheckArguments {
         }
     }
 
-    fn planned(&self, licence: &str, issuer: &str, relying: &str) -> Record {
+    /// Completes a use that has only its licence and issuer.
+    fn planned(&self, named: LicenceUsed, relying: &str) -> Record {
         let used = LicenceUsed {
-            licence: licence.to_owned(),
-            issuer: issuer.to_owned(),
             relying: relying.to_owned(),
             matter: spelling::text(self.matter.as_deref().unwrap_or_default()).into_owned(),
             mode: self.mode.in_record().into(),
             consent_digest: self.consent.map(Vec::from).unwrap_or_default(),
-            ..LicenceUsed::default()
+            ..named
         };
 
         Record {
@@ -123,17 +123,9 @@ impl CheckArguments {
     }
 }
 
-/// The check of one spelling of a licence.
-struct Checked {
-    licence: String,
-    issuer: String,
-    /// Otherwise any bureau can record licences in the issuer's name.
-    has_owner: bool,
-    check: LicenceCheck,
-}
-
 #[derive(Serialize)]
 struct CheckedJson<'a> {
+    state: &'static str,
     status: &'static str,
     valid: bool,
     allowed: bool,
@@ -159,24 +151,24 @@ pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::
         bail!(UsageError("a stale check cannot be recorded: omit --stale or --record".to_owned()));
     }
 
-    let checked = Box::pin(check_spellings(client, arguments)).await?;
-    let mut lines = checked.lines();
+    let checked = Box::pin(check(client, arguments)).await?;
+    let mut lines = lines(&checked);
 
     let Some(record) = checked.check.record.clone().filter(|_| arguments.record) else {
-        print_one(arguments.output, &lines, &checked.json(None))?;
+        print_one(arguments.output, &lines, &json(&checked, None))?;
         if arguments.record {
             console::note("nothing was recorded, because the holder's consent is missing")?;
         }
-        return Ok(checked.exit());
+        return Ok(exit(checked.state));
     };
 
-    let mode = if checked.check.is_allowed() { arguments.mode } else { Mode::Checked };
+    let mode = if checked.state == State::Valid { arguments.mode } else { Mode::Checked };
     let print = |recorded: &Outcome<'_>| {
         lines.push(("recorded as", mode.name().to_owned()));
         lines.extend(recorded.lines.iter().filter(|(name, _)| *name == "leaf").cloned());
 
         let recorded = RecordedJson { outcome: &recorded.json, mode: mode.name() };
-        print_one(arguments.output, &lines, &checked.json(Some(recorded)))
+        print_one(arguments.output, &lines, &json(&checked, Some(recorded)))
     };
 
     let prepared = client.prepare(record)?;
@@ -184,89 +176,73 @@ pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::
     match Box::pin(submit_prepared(client, &prepared, Origin::Undated, Level::Cosigned, receipt, print))
         .await?
     {
-        Exit::Ok => Ok(checked.exit()),
+        Exit::Ok => Ok(exit(checked.state)),
         failure => Ok(failure),
     }
 }
 
-/// Returns the check of the first spelling that the ledger knows, or else that of the likeliest.
-async fn check_spellings(client: &Client, arguments: &CheckArguments) -> anyhow::Result<Checked> {
+async fn check(client: &Client, arguments: &CheckArguments) -> anyhow::Result<Checked> {
     let sharing = open(client, false).await?;
-    let parties = &sharing.parties;
-    let issuers = sought_issuer(&sharing, &arguments.issuer)?;
-    let relying = arguments.relying(client, &sharing.bureaus, parties)?;
-    let options = LicenceCheckOptions { record: false, freshness: stale::freshness() };
+    let typed = sought_issuer(&sharing, &arguments.issuer)?;
+    let issuers: Vec<String> = of_one_owner(&typed, &sharing.parties).cloned().collect();
+    let numbers = arguments.licence.searched(false);
+    let relying = arguments.relying(client, &sharing.bureaus, &sharing.parties)?;
 
-    let mut likeliest = None;
-    for issuer in of_one_owner(&issuers, parties) {
-        let has_owner = parties.owner(issuer).is_some();
-        for licence in arguments.licence.searched(false) {
-            let planned = arguments.planned(&licence, issuer, &relying);
-            let check = Box::pin(client.check_licence(planned, options)).await?;
-
-            let checked = Checked { licence, issuer: issuer.clone(), has_owner, check };
-            if checked.check.status != LicenceStatus::Unknown {
-                return Ok(checked);
-            }
-            likeliest.get_or_insert(checked);
-        }
-    }
-    likeliest.context("the licence has no spelling")
+    Ok(sharing.check_licence(&issuers, &numbers, |named| arguments.planned(named, &relying)).await?)
 }
 
-impl Checked {
-    fn exit(&self) -> Exit {
-        match self.check.status {
-            LicenceStatus::Unknown => Exit::NotFound,
-            LicenceStatus::CannotTell => Exit::Undecidable,
-            _ if self.check.is_allowed() => Exit::Ok,
-            _ => Exit::Conflict,
+const fn exit(state: State) -> Exit {
+    match state {
+        State::Valid => Exit::Ok,
+        State::Unknown => Exit::NotFound,
+        State::CannotTell => Exit::Undecidable,
+        State::ConsentMissing | State::NotYetValid | State::Expired | State::Suspended | State::Revoked => {
+            Exit::Conflict
         }
     }
+}
 
-    fn lines(&self) -> Vec<(&'static str, String)> {
-        let mut lines = vec![
-            ("status", self.check.status.to_string()),
-            ("licence", self.licence.clone()),
-            ("issuer", self.issuer.clone()),
-            ("judged at", period::in_words(self.check.judged_at)),
-        ];
+fn lines(checked: &Checked) -> Lines {
+    let mut lines = vec![
+        ("status", checked.state.to_string()),
+        ("licence", checked.number.clone()),
+        ("issuer", checked.issuer.clone()),
+        ("judged at", period::in_words(checked.check.judged_at)),
+    ];
 
-        if self.check.is_consent_missing {
-            lines.push(("consent", "missing: get the holder's consent, and give --consent".to_owned()));
+    lines.extend(advice(checked).map(|advice| ("note", advice.to_owned())));
+    lines
+}
+
+const fn advice(checked: &Checked) -> Option<&'static str> {
+    match checked.state {
+        State::ConsentMissing => Some("get the holder's consent, and give --consent"),
+        State::Unknown if !checked.has_owner => Some(
+            "no bureau owns the issuer's name, so any bureau could record licences in it: compare it with the \
+             document, and ask the issuer's bureau to list it with `muniment party add`",
+        ),
+        State::Unknown => {
+            Some("compare both with the document, including case and brackets, and then ask the issuer")
         }
-        lines.extend(self.remark().map(|remark| ("note", remark.to_owned())));
-        lines
+        State::CannotTell => Some("upgrade muniment"),
+        State::Valid | State::NotYetValid | State::Expired | State::Suspended | State::Revoked => None,
     }
+}
 
-    const fn remark(&self) -> Option<&'static str> {
-        match self.check.status {
-            LicenceStatus::Unknown if !self.has_owner => Some(
-                "no bureau owns the issuer's name, so any bureau could record licences in it: compare it with the \
-                 document, and ask the issuer's bureau to list it with `muniment party add`",
-            ),
-            LicenceStatus::Unknown => {
-                Some("compare both with the document, including case and brackets, and then ask the issuer")
-            }
-            LicenceStatus::CannotTell => Some("upgrade muniment"),
-            _ => None,
-        }
-    }
-
-    fn json<'a>(&'a self, recorded: Option<RecordedJson<'a>>) -> CheckedJson<'a> {
-        let check = &self.check;
-        CheckedJson {
-            status: check.status.name(),
-            valid: check.status == LicenceStatus::Valid,
-            allowed: check.is_allowed(),
-            consent_missing: check.is_consent_missing,
-            licence: &self.licence,
-            issuer: &self.issuer,
-            issuer_has_owner: self.has_owner,
-            flags: view::flags(check.verdict),
-            judged_at: utc(check.judged_at),
-            judged_at_ms: check.judged_at.0,
-            recorded,
-        }
+fn json<'a>(checked: &'a Checked, recorded: Option<RecordedJson<'a>>) -> CheckedJson<'a> {
+    let check = &checked.check;
+    CheckedJson {
+        state: checked.state.name(),
+        status: check.status.name(),
+        valid: check.status == LicenceStatus::Valid,
+        allowed: checked.state == State::Valid,
+        consent_missing: check.is_consent_missing,
+        licence: &checked.number,
+        issuer: &checked.issuer,
+        issuer_has_owner: checked.has_owner,
+        flags: view::flags(check.verdict),
+        judged_at: utc(check.judged_at),
+        judged_at_ms: check.judged_at.0,
+        recorded,
     }
 }

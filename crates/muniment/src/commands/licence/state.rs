@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muniment_client::Client;
 use muniment_io::console;
-use muniment_sharing::licence::{Licence, stated};
+use muniment_sharing::licence::{Licence, LicenceState, Terms, stated};
 
 use crate::commands::sharing::{Lines, open, words};
 use crate::exit::Exit;
@@ -34,25 +34,33 @@ async fn states(client: &Client, names: &Names) -> anyhow::Result<Lines> {
 
     let mut lines = Lines::new();
     for (issuer, number) in distinct {
-        let state = sharing.licence_state(issuer, number).await?;
+        let LicenceState { checked, terms } =
+            sharing.licence_state(issuer, std::slice::from_ref(number)).await?;
 
-        lines.push(("state", state.status.to_string()));
+        lines.push(("state", checked.state.to_string()));
         lines.push(("licence", number.clone()));
         lines.push(("issuer", sharing.label(issuer)));
-        if sharing.parties.owner(issuer).is_none() {
+        if !checked.has_owner {
             lines.push((
                 "note",
                 "no bureau owns this name, so its licences are unknown until it is on a party list"
                     .to_owned(),
             ));
         }
-        lines.extend(state.licence.iter().flat_map(terms));
+
+        match terms {
+            Terms::None => {}
+            Terms::Withheld => {
+                lines.push(("terms", "your bureau cannot see them, nor any scheduled change".to_owned()));
+            }
+            Terms::Readable(licence) => lines.extend(term_lines(&licence)),
+        }
         lines.push(("", String::new()));
     }
     Ok(lines)
 }
 
-fn terms(licence: &Licence) -> Lines {
+fn term_lines(licence: &Licence) -> Lines {
     let mut lines = Lines::new();
 
     for term in licence.terms() {

@@ -17,8 +17,9 @@ use muniment_proto::v1::check_access_request::Access;
 use muniment_reader::licence_records::issuer_and_licence;
 use muniment_reader::search::Spellings;
 use muniment_reader::{Corrections, Ledger, Parties, Proof, Source as _};
+use muniment_sharing::licence::UNNAMED_PARTY;
 
-use super::{UNNAMED_PARTY, of_one_owner, sought_issuer};
+use super::{of_one_owner, sought_issuer};
 use crate::cli::RowsFormat;
 use crate::commands::listing::Listing;
 use crate::commands::sharing::open;

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 use muniment_client::Client;
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::citizen::{Usage, Use, Values};
+use muniment_findings::citizen::{Counts, Usage, Use, Values};
 use muniment_io::console;
+use muniment_reader::act::Consent;
 use muniment_reader::corrections::Corrected;
 use muniment_reader::words::{MAY_BE_DECIDED, flags, kind_name, time};
 use muniment_reader::{Bureaus, Proof};
@@ -41,6 +42,7 @@ struct UsageJson<'a> {
     years: Vec<u16>,
     complete: bool,
     extent: &'a str,
+    counts: Counts,
     uses: Vec<UseJson<'a>>,
     not_covered: Vec<GapJson<'a>>,
     may_lack_decisions: bool,
@@ -83,8 +85,16 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     // The reads that follow the search would show which records are the person's.
     client.keep_to_own_bureau();
     let ledger = stale::ledger(client, Proof::OwnBureau);
-    let Usage { uses, not_covered: gaps, may_lack_decisions, extent, bureaus } =
-        Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
+    let usage = Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
+    if usage.is_scheme_doubtful(&person) {
+        console::note(
+            "no record has this identifier, and its scheme may be mistyped: compare it with the one in your \
+             bureau's mappings, such as cn-id",
+        )?;
+    }
+
+    let counts = usage.counts();
+    let Usage { uses, not_covered: gaps, may_lack_decisions, extent, bureaus, .. } = usage;
 
     if arguments.output == OutputFormat::Json {
         print_sorted(&UsageJson {
@@ -92,6 +102,7 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
             years,
             complete: false,
             extent: &extent,
+            counts,
             uses: uses.iter().map(|used| to_json(used, &bureaus)).collect(),
             not_covered: gaps.iter().map(|(code, text)| GapJson { code, text }).collect(),
             may_lack_decisions,
@@ -103,15 +114,22 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     uses.iter().for_each(|used| rows.push(cells(used, keys.bureau(), &bureaus), ()));
     rows.print(RowsFormat::Table)?;
 
-    let count = uses.len();
-    let plural = if count == 1 { "" } else { "s" };
-    console::result(format_args!("\n{count} use{plural} known to bureau {}, {extent}", keys.bureau()))?;
+    console::result(format_args!("\n{} known to bureau {}, {extent}", in_words(&counts), keys.bureau()))?;
     console::result("Not covered:")?;
     gaps.iter().try_for_each(|(_, text)| console::result(format_args!("- {text}")))?;
     if may_lack_decisions {
         console::result(format_args!("- {MAY_BE_DECIDED}"))?;
     }
     Ok(Exit::Ok)
+}
+
+fn in_words(&Counts { uses, checks, attempts }: &Counts) -> String {
+    let counted = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+
+    let mut parts = vec![counted(uses, "use")];
+    parts.extend((checks > 0).then(|| counted(checks, "licence check")));
+    parts.extend((attempts > 0).then(|| counted(attempts, "refused or failed request")));
+    parts.join(", ")
 }
 
 fn to_json<'a>(Use { record, view, stated, current }: &'a Use, bureaus: &Bureaus) -> UseJson<'a> {
@@ -142,6 +160,7 @@ fn cells(Use { record, view, current, .. }: &Use, own: BureauNumber, bureaus: &B
     remarks.extend(view.corrections.iter().map(|correction| format!("corrected {correction}")));
     remarks.extend(view.in_words(bureaus));
 
+    let (_, consent) = view.consent.map(Consent::in_words).unwrap_or_default();
     vec![
         record.leaf.to_string(),
         time(UnixMillis(current.from_ms)),
@@ -149,7 +168,7 @@ fn cells(Use { record, view, current, .. }: &Use, own: BureauNumber, bureaus: &B
         current.source.clone(),
         current.what.clone(),
         joined(vec![current.purpose.clone(), current.matter.clone()]),
-        current.outcome.clone(),
+        joined(vec![current.outcome.clone(), consent.to_owned()]),
         joined(remarks),
     ]
 }

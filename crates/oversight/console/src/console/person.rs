@@ -12,10 +12,11 @@ use axum::response::Response;
 use bytes::Bytes;
 use muniment_core::identifier::Identifier;
 use muniment_core::tag::{Person, TagKeys};
-use muniment_findings::RefusalCode;
-use muniment_findings::citizen::{Usage, Use};
-use muniment_findings::json::ViewJson;
+use muniment_findings::citizen::{Counts, RESIDENT_SCHEME, Usage, Use};
+use muniment_findings::json::FindingJson;
+use muniment_findings::{Finding, RefusalCode};
 use muniment_io::tag_keys;
+use muniment_reader::act::Consent;
 use muniment_reader::words::kind_name;
 use muniment_reader::{Ledger, Proof};
 use muniment_sharing::Sharing;
@@ -28,9 +29,6 @@ use crate::Error;
 use crate::api::respond_sorted;
 use crate::failure::{Code, Failure, invalid};
 
-/// The scheme of a number that is typed without one.
-const DEFAULT_SCHEME: &str = "cn-id";
-
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Request {
@@ -41,7 +39,9 @@ struct Request {
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(crate) struct UsageJson<'a> {
     years: BTreeSet<u16>,
+    counts: Counts,
     uses: Vec<UseJson<'a>>,
+    scheme_doubtful: bool,
     not_covered: BTreeSet<&'static str>,
     may_lack_decisions: bool,
 }
@@ -74,7 +74,9 @@ pub(super) async fn uses(
     let uses = usage.uses.iter().map(|used| UseJson::of(used, titles.get(&used.current.what), &sharing));
     respond_sorted(&UsageJson {
         years,
+        counts: usage.counts(),
         uses: uses.collect(),
+        scheme_doubtful: usage.is_scheme_doubtful(&person),
         not_covered: usage.not_covered.iter().map(|(code, _)| *code).collect(),
         may_lack_decisions: usage.may_lack_decisions,
     })
@@ -82,7 +84,7 @@ pub(super) async fn uses(
 
 fn person(typed: &str) -> Result<Person, Failure> {
     let qualified =
-        if typed.contains(':') { typed.to_owned() } else { format!("{DEFAULT_SCHEME}:{}", typed.trim()) };
+        if typed.contains(':') { typed.to_owned() } else { format!("{RESIDENT_SCHEME}:{}", typed.trim()) };
 
     let person = Person::parse(&qualified).ok().filter(|person| person.check().is_ok());
     person.ok_or_else(|| Failure::refused(Code::InvalidPerson, "the identifier is incomplete or mistyped"))
@@ -113,7 +115,11 @@ struct UseJson<'a> {
     purpose: &'a str,
     matter: &'a str,
     outcome: &'a str,
-    view: ViewJson<'a>,
+    consent: Option<Consent>,
+    corrected: bool,
+    findings: Vec<FindingJson<'a>>,
+    /// Whether a record that the bureau may not read could give one of the findings another state.
+    may_be_decided: bool,
 }
 
 impl<'a> UseJson<'a> {
@@ -139,7 +145,10 @@ impl<'a> UseJson<'a> {
             purpose: vouched(&current.purpose).unwrap_or_default(),
             matter: vouched(&current.matter).unwrap_or_default(),
             outcome: &current.outcome,
-            view: used.view.json(&sharing.bureaus),
+            consent: used.view.consent,
+            corrected: !used.view.corrections.is_empty(),
+            findings: used.findings().map(|finding| finding.json(&sharing.bureaus)).collect(),
+            may_be_decided: used.findings().any(Finding::is_uncertain),
         }
     }
 }

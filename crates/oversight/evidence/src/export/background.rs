@@ -2,6 +2,7 @@
 //! paperwork that covered the use afterwards, and the grants with their applications. Beside a case, it needs the
 //! records that the case is about.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, stream};
@@ -29,6 +30,8 @@ enum Link {
 pub(super) struct Background {
     /// They may have a background of their own.
     pub(super) records: Vec<LedgerRecord>,
+    /// The subjects that have corrections, with those applied. They may name other parties and data sets.
+    pub(super) corrected: Vec<LedgerRecord>,
     /// Whether a record that the exporter may not read could give a finding another state.
     pub(super) is_uncertain: bool,
 }
@@ -70,7 +73,11 @@ pub(super) async fn read(
     }
 
     let is_uncertain = views.iter().flat_map(|view| &view.findings).any(Finding::is_uncertain);
-    Ok(Background { records, is_uncertain })
+    let corrected = subjects.iter().filter_map(|subject| match evaluator.corrections().in_effect(subject) {
+        Cow::Owned(corrected) => Some(corrected),
+        Cow::Borrowed(_) => None,
+    });
+    Ok(Background { records, corrected: corrected.collect(), is_uncertain })
 }
 
 /// The records of a case, or the case of a closing.

@@ -48,7 +48,9 @@ pub(super) async fn collect(
 
     let codes = bureaus.codes(&roster);
     let parties = selection.parties.iter().filter_map(|party| codes.get(party));
-    let concerned: BTreeSet<BureauNumber> = selection.leaves.values().chain(parties).copied().collect();
+    let listing = bureaus.titles.values().map(|title| &title.bureau);
+    let concerned: BTreeSet<BureauNumber> =
+        selection.leaves.values().chain(parties).chain(listing).copied().collect();
 
     let mut leaves = BTreeSet::new();
     let mut unnamed = Vec::new();

@@ -99,6 +99,9 @@ impl Selection {
                 background => background?,
             };
             self.is_uncertain |= background.is_uncertain;
+            for corrected in &background.corrected {
+                self.add(corrected);
+            }
 
             for found in &background.records {
                 if self.leaves.len() == RECORDS_MAX && !self.leaves.contains_key(&found.leaf) {

@@ -7,10 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_core::follow_up::{Answer, CaseGround, ReplyNote};
 use muniment_core::v1::record::Body;
-use muniment_core::verify::Proven;
-use muniment_core::{BureauNumber, LeafIndex, v1};
+use muniment_core::{BureauNumber, Kind, LeafIndex, Stub, Verdict, v1};
 
-use super::Row;
+/// The kinds about which a claim can be made without a flag.
+const REPORTS: [Kind; 4] =
+    [Kind::AccessExecuted, Kind::DataDelivered, Kind::DeliveryAcknowledged, Kind::LicenceUsed];
 
 #[derive(Debug)]
 pub(crate) enum Stated {
@@ -32,33 +33,34 @@ pub(crate) struct FollowUp {
 }
 
 impl FollowUp {
-    /// `earlier` are the package's records before this one.
-    pub(super) fn add(&mut self, proven: &Proven, earlier: &BTreeMap<LeafIndex, Row>) {
-        let (leaf, Some(record)) = (proven.index, &proven.record) else { return };
-
-        let (stated, named) = match (
-            &record.body,
-            ReplyNote::of(leaf, &proven.stub, record),
-            CaseGround::of(&proven.stub, record),
-        ) {
-            (_, Some((note, target)), _) if note.is_for_all => {
-                if let Some(row) = earlier.get(&target) {
-                    self.for_all.entry(row.submitter).or_default().push((leaf, target));
+    /// `submitter_of` knows the package's records before this one.
+    pub(super) fn add(
+        &mut self,
+        leaf: LeafIndex,
+        stub: &Stub,
+        record: &v1::Record,
+        submitter_of: impl Fn(LeafIndex) -> Option<BureauNumber>,
+    ) {
+        let (stated, named) =
+            match (&record.body, ReplyNote::of(leaf, stub, record), CaseGround::of(stub, record)) {
+                (_, Some((note, target)), _) if note.is_for_all => {
+                    if let Some(submitter) = submitter_of(target) {
+                        self.for_all.entry(submitter).or_default().push((leaf, target));
+                    }
+                    (Stated::Reply(note, target), Vec::new())
                 }
-                (Stated::Reply(note, target), Vec::new())
-            }
-            (_, Some((note, target)), _) => {
-                (Stated::Reply(note, target), [&record.references[..], &[target.0]].concat())
-            }
-            (Some(Body::CaseOpened(opened)), _, Some(ground)) => {
-                (Stated::Case(ground, opened.leaves.clone()), opened.leaves.clone())
-            }
-            (Some(Body::CaseClosed(closed)), ..) => {
-                let case = LeafIndex(closed.case.unwrap_or_default().index);
-                (Stated::Closing(case, closed.result(), closed.finding.clone()), vec![case.0])
-            }
-            _ => return,
-        };
+                (_, Some((note, target)), _) => {
+                    (Stated::Reply(note, target), [&record.references[..], &[target.0]].concat())
+                }
+                (Some(Body::CaseOpened(opened)), _, Some(ground)) => {
+                    (Stated::Case(ground, opened.leaves.clone()), opened.leaves.clone())
+                }
+                (Some(Body::CaseClosed(closed)), ..) => {
+                    let case = LeafIndex(closed.case.unwrap_or_default().index);
+                    (Stated::Closing(case, closed.result(), closed.finding.clone()), vec![case.0])
+                }
+                _ => return,
+            };
 
         for named in named.into_iter().map(LeafIndex) {
             // What answers or closes a case also belongs beside that case's records.
@@ -71,7 +73,7 @@ impl FollowUp {
                 .copied()
                 .map(LeafIndex)
                 .chain([named])
-                .filter(|about| earlier.contains_key(about))
+                .filter(|about| submitter_of(*about).is_some())
             {
                 self.about.entry(about).or_default().insert(leaf);
             }
@@ -87,13 +89,12 @@ impl FollowUp {
         self.stated.insert(leaf, stated);
     }
 
-    /// The records about a leaf, oldest first. `submitter` is given if a reply for all can mean it.
-    pub(crate) fn about(
-        &self,
-        leaf: LeafIndex,
-        submitter: Option<BureauNumber>,
-    ) -> Vec<(LeafIndex, &Stated)> {
-        let for_all = submitter.and_then(|bureau| self.for_all.get(&bureau)).into_iter().flatten();
+    /// The records about a leaf, oldest first.
+    pub(crate) fn about(&self, leaf: LeafIndex, stub: &Stub) -> Vec<(LeafIndex, &Stated)> {
+        let is_report = REPORTS.iter().any(|kind| kind.number() == stub.kind);
+        let may_be_meant = is_report || stub.verdict != Verdict::NONE;
+        let for_all = self.for_all.get(&stub.submitter).filter(|_| may_be_meant).into_iter().flatten();
+
         let mut leaves: Vec<_> =
             for_all.filter(|(_, target)| leaf <= *target).map(|(reply, _)| *reply).collect();
         leaves.extend(self.about.get(&leaf).into_iter().flatten());

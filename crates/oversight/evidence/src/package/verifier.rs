@@ -15,6 +15,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
 use muniment_core::verify::{Outcome, Proven, ReceiptVerifier};
 use muniment_core::{Hash, LeafIndex, Stub, Suite, TreeSize};
+use muniment_reader::Corrections;
 use muniment_reader::corrections::repetition_key;
 
 use super::bureaus::NAMING;
@@ -51,6 +52,7 @@ impl Package {
             parties: BTreeSet::new(),
             catalogue: Catalogue::default(),
             follow_up: super::follow_up::FollowUp::default(),
+            corrections: Corrections::default(),
             bureaus: Bureaus::default(),
             roster,
             answer: None,
@@ -66,6 +68,7 @@ impl Package {
             package.answer = Some(package.check_answer(&mut matches)?);
         }
         let notes = package.check_receipts(matches, progress)?;
+        package.apply_corrections()?;
         package.find_names()?;
         package.check_other_files(&notes, authorities, progress)?;
 
@@ -196,7 +199,11 @@ impl Package {
             corrects = original.or(Some(leaf));
         }
 
-        self.follow_up.add(proven, &self.records);
+        if let Some(record) = &proven.record {
+            let submitter_of = |leaf| self.records.get(&leaf).map(|row| row.submitter);
+            self.follow_up.add(proven.index, &proven.stub, record, submitter_of);
+        }
+
         let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
         self.parties.extend(parties(proven.record.as_ref()));
         self.catalogue.add(proven.index, submitter, proven.record.as_ref());

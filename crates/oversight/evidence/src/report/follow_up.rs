@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_core::verify::Proven;
-use muniment_core::{Kind, LeafIndex, Verdict, v1};
+use muniment_core::{LeafIndex, Verdict, v1};
 
 use super::bureaus::Directory;
 use super::fields;
@@ -16,17 +16,12 @@ use crate::package::follow_up::Stated;
 const SHOWN_MAX: usize = 6;
 /// How much of a text is repeated there. Its own record has all of it.
 const EXCERPT_CHARS: usize = 200;
-/// The kinds about which a claim can be made without a flag.
-const REPORTS: [Kind; 4] =
-    [Kind::AccessExecuted, Kind::DataDelivered, Kind::DeliveryAcknowledged, Kind::LicenceUsed];
 
 type About<'a> = Vec<(LeafIndex, &'a Stated)>;
 
 /// A record's replies, and its cases with their closings.
 fn about<'a>(package: &'a Package, proven: &Proven) -> (About<'a>, About<'a>) {
-    let is_report = REPORTS.iter().any(|kind| kind.number() == proven.stub.kind);
-    let may_be_meant = is_report || proven.stub.verdict != Verdict::NONE;
-    let all = package.follow_up.about(proven.index, may_be_meant.then_some(proven.stub.submitter));
+    let all = package.follow_up.about(proven.index, &proven.stub);
     all.into_iter().partition(|(_, stated)| matches!(stated, Stated::Reply(..)))
 }
 

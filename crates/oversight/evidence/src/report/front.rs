@@ -221,12 +221,16 @@ pub(super) fn begin_table(page: &mut impl Write, package: &Package, heading: &Ht
     )
 }
 
+/// A report's row has its corrected values. Its full text has the stated ones.
 pub(super) fn table_row(
     (package, directory): (&Package, &Directory<'_>),
     row: &Row,
     proven: &Proven,
-) -> Html {
-    let (found, verdict) = (proven.record.as_ref(), proven.stub.verdict);
+) -> io::Result<Html> {
+    let in_effect = package.in_effect(proven).map_err(io::Error::other)?;
+    let found = in_effect.as_ref();
+    let verdict = proven.stub.verdict;
+
     let side = |field| Html::joined(values(found, field).iter().map(|name| directory.party(name)), ", ");
     let parties = match (side(Field::Provider), side(Field::Consumer)) {
         (provider, consumer) if consumer == Html::default() => provider,
@@ -235,7 +239,12 @@ pub(super) fn table_row(
 
     let corrected = row.corrected_by.last().map(|last| {
         let others = if row.corrected_by.len() > 1 { "…, " } else { "" };
-        Html::both(format_args!("见更正 {others}{last}"), format_args!("corrected by {others}{last}"))
+        let (chinese, english) = if in_effect == proven.record {
+            ("见更正", "corrected by")
+        } else {
+            ("已按更正列出，见更正", "as corrected by")
+        };
+        Html::both(format_args!("{chinese} {others}{last}"), format_args!("{english} {others}{last}"))
             .warning()
     });
     let is_added = package.answer.is_some() && !row.is_match;
@@ -244,18 +253,18 @@ pub(super) fn table_row(
         .chain(corrected)
         .chain(super::follow_up::remarks(package, proven))
         .chain(record::doubt_of_correction(package, row, proven))
-        .chain(record::outcome(found))
+        .chain(record::act(proven, found))
         .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
         .chain(is_added.then(|| Html::both("附加", "added")));
 
     let cells = [
         Html::text(proven.index),
         names::kind(proven.stub.kind.into()).within("div", "stacked"),
-        record::claimed_time(proven, Html::short_time),
+        record::claimed_time(proven, found, Html::short_time),
         directory.states(row.submitter),
         parties,
         Html::joined(values(found, Field::DataSet).iter().map(|code| directory.data_set(code)), ", "),
         Html::lines(remarks),
     ];
-    Html::joined(cells.map(|cell| cell.within("td", "")), "").within("tr", "")
+    Ok(Html::joined(cells.map(|cell| cell.within("td", "")), "").within("tr", ""))
 }

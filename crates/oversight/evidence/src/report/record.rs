@@ -2,10 +2,11 @@
 
 use std::io;
 
+use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Outcome, Record};
 use muniment_core::verify::Proven;
 use muniment_core::{Flag, Judged, Kind, LeafIndex, UnixMillis, Verdict};
+use muniment_reader::act::{Act, Consent};
 
 use super::bureaus::Directory;
 use super::html::{Html, Table};
@@ -29,7 +30,7 @@ pub(super) fn section(
     if let Some(remark) = third_party::remark(package, directory, proven) {
         table.row("提交单位的身份", "Its role", remark);
     }
-    table.row("所报发生时间", "Claimed time", claimed_time(proven, Html::time));
+    table.row("所报发生时间", "Claimed time", claimed_time(proven, proven.record.as_ref(), Html::time));
     table.row("入账时间", "Accepted", Html::time(proven.stub.accepted_at));
 
     let signers = proven.cosigned.times.iter().filter_map(|(bureau, _)| proven.members.by_number(*bureau));
@@ -63,9 +64,12 @@ pub(super) fn section(
     Ok(format!("<section>{}{table}</section>", heading.within("h3", "")))
 }
 
-pub(super) fn claimed_time(proven: &Proven, shown: fn(UnixMillis) -> Html) -> Html {
-    let from = shown(proven.stub.occurred_at);
-    match proven.record.as_ref().and_then(|record| record.occurred_at) {
+/// The time that one version of a record claims.
+pub(super) fn claimed_time(proven: &Proven, version: Option<&Record>, shown: fn(UnixMillis) -> Html) -> Html {
+    let claimed = version.and_then(|record| record.occurred_at);
+    let from = shown(claimed.map_or(proven.stub.occurred_at, |time| UnixMillis(time.from_ms)));
+
+    match claimed {
         _ if !proven.stub.imprecise => from,
         Some(time) => from.then(&Html::text("–")).then(&shown(time.end())),
         None => from.then(&Html::both("或之后", "or later")),
@@ -95,15 +99,13 @@ pub(super) fn stamp(stamping: Option<&Stamping>) -> Html {
     }
 }
 
-/// Says so if the record reports an action that was refused or failed, which a reader must not take for a
-/// use.
-pub(super) fn outcome(record: Option<&Record>) -> Option<Html> {
-    let Body::AccessExecuted(access) = record?.body.as_ref()? else { return None };
-    match access.outcome() {
-        Outcome::Refused => Some(Html::both("被拒绝", "refused")),
-        Outcome::Failed => Some(Html::both("失败", "failed")),
-        _ => None,
-    }
+/// What keeps a reader from taking a refusal or a check for a use, or the end of a suspension for another.
+pub(super) fn act(proven: &Proven, in_effect: Option<&Record>) -> Vec<Html> {
+    let Some((stated, in_effect)) = proven.record.as_ref().zip(in_effect) else { return Vec::new() };
+
+    let qualifier = Act::of(&proven.stub, in_effect).and_then(Act::qualifier);
+    let consent = Consent::of(&proven.stub, stated, in_effect).map(Consent::in_words);
+    qualifier.into_iter().chain(consent).map(|(chinese, english)| Html::both(chinese, english)).collect()
 }
 
 /// Each raised flag. An unknown bit is shown by its number.

@@ -9,10 +9,11 @@ use super::{Finding, LatePaperwork, Reason, ShownBy, State};
 use crate::follow_up::CaseMark;
 use crate::follow_up::case::CaseMarkJson;
 
+/// The JSON of a [`Finding`].
 #[derive(Serialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[expect(clippy::struct_excessive_bools, reason = "the fields of a JSON object")]
-pub(crate) struct FindingJson<'a> {
+pub struct FindingJson<'a> {
     leaf: u64,
     #[cfg_attr(feature = "typescript", ts(type = "FindingType"))]
     r#type: &'static str,
@@ -64,7 +65,9 @@ struct RepliedJson {
 }
 
 impl Finding {
-    pub(crate) fn json(&self, bureaus: &Bureaus) -> FindingJson<'_> {
+    /// The fields of its JSON.
+    #[must_use]
+    pub fn json(&self, bureaus: &Bureaus) -> FindingJson<'_> {
         let name = |bureau: u32| bureaus.name(BureauNumber(bureau));
         let late_paperwork = self.late_paperwork.map(|LatePaperwork { leaf, bureau, delay_ms }| {
             LatePaperworkJson { bureau, bureau_name: name(bureau), delay_ms, leaf }

@@ -1,41 +1,20 @@
 //! Finds a licence by its issuer and number.
 
-use muniment_client::{LedgerRecord, LicenceCheck, LicenceCheckOptions, LicenceStatus};
+use muniment_client::LedgerRecord;
 use muniment_core::UnixMillis;
-use muniment_core::v1::record::Body;
-use muniment_core::v1::{LicenceUsed, Question, Record};
+use muniment_core::v1::Question;
 use muniment_reader::licence_records::decided_licence;
 use muniment_reader::reads::of_kinds;
 use muniment_reader::{Ledger, Proof, Source as _};
 use muniment_state_machine::rules::{LICENCE_DECISIONS, replay_licence};
 
-use super::{Licence, Number};
+use super::{Licence, LicenceState, Number, State, Terms};
 use crate::RefusalKind::{NotPermitted, Unknown};
 use crate::{Result, Sharing};
 
-/// What the caller can learn about a licence.
-#[derive(Clone, Debug)]
-pub struct LicenceState {
-    /// One member's word, which also covers the records that the caller may not read.
-    pub status: LicenceStatus,
-    /// Its terms, if the caller may read them.
-    pub licence: Option<Licence>,
-}
-
 impl Sharing<'_> {
-    /// The present state of any bureau's licence. Both names are spelled as in records.
-    pub async fn licence_state(&self, issuer: &String, number: &String) -> Result<LicenceState> {
-        // An unknown licence can have records, if another bureau made them before the name had an owner.
-        let LicenceCheck { status, judged_at, .. } = self.check_licence(issuer, number).await?;
-        if status == LicenceStatus::Unknown {
-            return Ok(LicenceState { status, licence: None });
-        }
-
-        Ok(LicenceState { status, licence: self.readable_licence(issuer, number, judged_at).await? })
-    }
-
     /// A licence as far as the caller may read its decisions.
-    async fn readable_licence(
+    pub(super) async fn readable_licence(
         &self,
         issuer: &String,
         number: &String,
@@ -75,7 +54,12 @@ impl Sharing<'_> {
 
     pub(super) async fn find_licence(&self, issuer: &String, number: &Number) -> Result<Option<Licence>> {
         for spelled in number.spellings() {
-            let LicenceState { status, mut licence } = self.licence_state(issuer, spelled).await?;
+            let LicenceState { checked, terms } =
+                self.licence_state(issuer, std::slice::from_ref(spelled)).await?;
+            let mut licence = match terms {
+                Terms::Readable(licence) => Some(*licence),
+                Terms::None | Terms::Withheld => None,
+            };
 
             // It will count once its recorder owns the name, so that bureau must be able to revoke it meanwhile.
             if licence.is_none() && self.parties.owner(issuer).is_none() {
@@ -87,26 +71,13 @@ impl Sharing<'_> {
                 self.ensure_is(Some(entitled), &format!("change {spelled}"))?;
                 return Ok(Some(licence));
             }
-            if !matches!(status, LicenceStatus::Unknown | LicenceStatus::CannotTell) {
+            if !matches!(checked.state, State::Unknown | State::CannotTell) {
                 return Err(NotPermitted.because(format!(
                     "{spelled} exists, but you may not read its records: ask the bureau that recorded it"
                 )));
             }
         }
         Ok(None)
-    }
-
-    async fn check_licence(&self, issuer: &str, number: &str) -> Result<LicenceCheck> {
-        let used = LicenceUsed {
-            licence: number.to_owned(),
-            issuer: issuer.to_owned(),
-            relying: self.own_party(None)?,
-            ..LicenceUsed::default()
-        };
-        let planned = Record { body: Some(Body::LicenceUsed(used)), ..Record::default() };
-
-        let options = LicenceCheckOptions { record: false, freshness: self.freshness };
-        Ok(Box::pin(self.client.check_licence(planned, options)).await?)
     }
 
     /// The decisions that the caller may read, in the order of their leaves.
