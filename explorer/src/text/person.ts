@@ -74,7 +74,7 @@ export const PERSON_TEXT = table(
     inQuestion: (why) => `存在疑问：${why}`,
     cleared: "曾有疑问，现已排除",
     mayBeDecided: "可能已有认定结果，但本单位无权查看",
-    consent: { given: "已经您同意", missing: "缺少所需的本人同意" },
+    consent: { given: "已获您同意", missing: "缺少所需的本人同意" },
     reportedBy: (bureau) => `据${bureau}报告`,
     unconfirmed: "未经确认：报告所称的使用方不属于报告单位",
     corrected: "已按更正后的内容列出",

@@ -58,7 +58,7 @@ export const SENTENCES = table(en, {
   authorisationRevoked: "授权 {authorisation} 已撤销。",
   licenceIssued: "{issuer} 签发了证照 {licence}。",
   licenceChanged: "{issuer} 变更了证照 {licence}。",
-  licenceSuspended: "{issuer} 暂停了证照 {licence}，期间为 {period}。",
+  licenceSuspended: "{issuer} 暂停了证照 {licence}（{period}）。",
   licenceResumed: "{issuer} 恢复了证照 {licence}，此前的暂停期间为 {period}。",
   licenceRevoked: "{issuer} 吊销了证照 {licence}。",
   licenceUsed: "{relying} 使用了证照 {licence}。",

@@ -206,7 +206,7 @@ test("a package's printout says what its corrections, replies and decisions say"
   const report = join(ledger.dir, "report.html");
   await muniment("verify", whole, "--trust", ledger.trustFile, "--report", report);
   expect(await readFile(report, "utf8")).toMatch(
-    new RegExp(`<tr><td>${renamed}<.*County Court.*as corrected by`),
+    new RegExp(`<tr><td><bdi>${renamed}<.*County Court.*as corrected by`),
   );
 
   await print(await exported("check.zip", `--leaf=${checked}`));
