@@ -4,6 +4,7 @@ mod agreement;
 mod colleagues;
 mod county;
 mod floods;
+mod licences;
 mod person;
 mod present_grants;
 mod server;
