@@ -9,7 +9,6 @@ import { ACTION_TEXT } from "../../text/write";
 import { Bureau, Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { dayOrMinute, localDate } from "../../ui/time";
-import { needsAnswer } from "../cases/case";
 import { shortened } from "../cases/remark";
 import { useActingBureau } from "../console/staff";
 import { Dates } from "../findings/dates";
@@ -145,7 +144,7 @@ function useCaseRow({ bureau }: Props): (of: Case) => Row {
     const name = isAccused ? text.caseToAnswer : toDecide;
 
     // The supervisor's own deadline counts once it no longer waits for an answer.
-    const awaitsAnswer = needsAnswer(of) && of.answer_by_ms !== null;
+    const awaitsAnswer = of.awaits_reply && of.answer_by_ms !== null;
     const dueMs = awaitsAnswer ? of.answer_by_ms : of.due_ms;
 
     return {

@@ -346,6 +346,7 @@ type SubmitRequest struct {
 	// its timestamp a deadline for all its records: once the ledger's time is later, the call fails with
 	// EXPIRED. An ID that ends with the text "once" marks rows from a log: a copy of a report that the ledger
 	// remembers is then a duplicate without a leaf index (docs/reference/rules.md, "Retries and streams").
+	// An ID can also state a condition, without which a record is not appended (the same page, "Conditions").
 	RequestId []byte `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// The record. Required.
 	Record *NewRecord `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
