@@ -185,12 +185,12 @@ impl<'a> ListedTerm<'a> {
         self.end = self.end.take().and_then(|end| Some(End { period: end.period.overlap(limit)?, ..end }));
     }
 
-    /// Whether it has a revocation, which may be a future one.
     /// Whether the ledger accepts a further issue of its licence.
     pub(super) const fn may_be_issued(&self) -> bool {
         !self.head.row.has_personal_number
     }
 
+    /// Whether it has a revocation, which may be a future one.
     pub(super) fn is_revoked(&self) -> bool {
         self.head.is_revoked()
     }
