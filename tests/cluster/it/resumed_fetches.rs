@@ -50,7 +50,7 @@ impl Meter {
     /// Uses up one allowed range. Returns false if none is left.
     fn allows(&self) -> bool {
         let one_less = |allowed: u64| allowed.checked_sub(1);
-        self.allowed.fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok()
+        self.allowed.try_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok()
     }
 }
 

@@ -169,7 +169,8 @@ mod tests {
             format!("bureau=1 key={KEY} leaves=5"),
         ];
         let logged = read(lines.map(|fields| line(&fields)).concat().trim_end());
-        assert_eq!((logged.with_key, logged.with_any), (Leaves(vec![2..=2]), Leaves(vec![1..=2])));
+        assert_eq!(logged.with_key, Leaves(Vec::from_iter(std::iter::once(2..=2))));
+        assert_eq!(logged.with_any, Leaves(Vec::from_iter(std::iter::once(1..=2))));
     }
 
     proptest! {

@@ -88,8 +88,7 @@ pub(crate) struct Dialled {
 impl Dialler {
     /// Reads the caller's certificate and key, and the authorities.
     pub(crate) fn new(options: &Options) -> Result<Self, OptionsError> {
-        // Choose ring explicitly, or rustls would use whichever provider is compiled in.
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = muniment_io::tls::provider();
         let identity = Identity::read(&options.identity, &provider)?;
 
         let mut authorities = BTreeMap::new();

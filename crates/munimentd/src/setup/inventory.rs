@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use muniment_core::founding::{Founder, Founding};
 use muniment_io::pem;
-use rustls::crypto::ring::default_provider;
+use muniment_io::tls::provider;
 use rustls::sign::CertifiedKey;
 
 use super::deploy::plan::Plan;
@@ -47,7 +47,7 @@ pub(crate) fn has_ca_key(dir: &Path, own: &Founder) -> bool {
     let Ok(key) = pem::private_key(&dir.join("ca.key")) else { return false };
     let chain = vec![own.contact.ca_certificate.clone().into()];
 
-    CertifiedKey::from_der(chain, key, &default_provider()).is_ok()
+    CertifiedKey::from_der(chain, key, &provider()).is_ok()
 }
 
 /// Whether the directory has the key of a certificate, which is named without its extension.
@@ -55,7 +55,7 @@ pub(crate) fn has_key(dir: &Path, file: &str) -> bool {
     let Ok(key) = pem::private_key(&dir.join(format!("{file}.key"))) else { return false };
     let chain = pem::certificates(&dir.join(format!("{file}.pem"))).ok();
 
-    chain.is_none_or(|chain| CertifiedKey::from_der(chain, key, &default_provider()).is_ok())
+    chain.is_none_or(|chain| CertifiedKey::from_der(chain, key, &provider()).is_ok())
 }
 
 fn needed(dir: &Path, own: &Founder) -> anyhow::Result<Vec<PathBuf>> {

@@ -16,7 +16,6 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use tokio_rustls::rustls::crypto::ring;
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 
@@ -32,7 +31,7 @@ const CUT_WITHIN: Duration = Duration::from_secs(5);
 
 /// A client that accepts any server certificate and presents `issued`, if any.
 fn unverifying_client(issued: Option<&Issued>) -> ClientConfig {
-    let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()));
+    let builder = ClientConfig::builder_with_provider(muniment_io::tls::provider());
     let builder = builder.with_protocol_versions(&[&TLS13]).expect("a version");
     let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(NoVerification));
     let mut config = match issued {

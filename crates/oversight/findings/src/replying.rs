@@ -201,7 +201,7 @@ impl Replying {
             let standing = self.acceptances(evaluator, &found, kind, None);
             let is_other =
                 standing.iter().any(|acceptance| !acceptance.is_replaced_by(found.leaf, &[], Some(leaf)));
-            accepted.extend(Some(found.leaf).filter(|_| is_other && self.answer != Answer::Accept));
+            accepted.extend((is_other && self.answer != Answer::Accept).then_some(found.leaf));
         }
 
         if self.answer != Answer::Accept {

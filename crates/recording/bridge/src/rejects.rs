@@ -69,13 +69,13 @@ impl Rejects {
 fn append(path: &Path, lines: &[u8]) -> io::Result<()> {
     let mut file = OpenOptions::new().read(true).append(true).create(true).mode(0o600).open(path)?;
     let length = file.metadata()?.len();
-    let mut last = [b'\n'];
+    let mut last = *b"\n";
     if length > 0 {
         file.read_exact_at(&mut last, length - 1)?;
     }
 
     // A crash or an editor may have left the last line without its end.
-    let start: &[u8] = if last == [b'\n'] { b"" } else { b"\n" };
+    let start: &[u8] = if last == *b"\n" { b"" } else { b"\n" };
     let written = file.write_all(start).and_then(|()| file.write_all(lines)).and_then(|()| file.sync_data());
     written.inspect_err(|_| drop(file.set_len(length)))
 }

@@ -102,12 +102,9 @@ fn read_identity(certificate: &Path, key: &Path) -> Result<TlsAcceptor, String> 
     let chain =
         pem::certificates(certificate).map_err(|what| format!("{}: {what}", certificate.display()))?;
     let private = pem::private_key(key).map_err(|what| format!("{}: {what}", key.display()))?;
-    let config =
-        rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
-            .with_safe_default_protocol_versions()
-            .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, private))
-            .map_err(|error| {
-                format!("{} is not a key for {}: {error}", key.display(), certificate.display())
-            })?;
+    let config = rustls::ServerConfig::builder_with_provider(muniment_io::tls::provider())
+        .with_safe_default_protocol_versions()
+        .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, private))
+        .map_err(|error| format!("{} is not a key for {}: {error}", key.display(), certificate.display()))?;
     Ok(Arc::new(config).into())
 }

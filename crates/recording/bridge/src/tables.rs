@@ -140,6 +140,7 @@ mod tests {
     fn ordinary_variants_give_the_clean_result() {
         let expected = ACCOUNTS.parse(CLEAN.as_bytes()).unwrap();
         assert_eq!(expected["007"], ["org:bank"]);
+        #[expect(clippy::little_endian_bytes, reason = "Windows writes UTF-16 so")]
         let utf16: Vec<u8> = format!("\u{feff}{CLEAN}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         for variant in [
             format!("\u{feff}{}", CLEAN.replace('\n', "\r\n")).as_bytes(),

@@ -368,8 +368,8 @@ fn slots<const N: usize>(page: &Page) -> impl Iterator<Item = (Name, [u32; N])> 
 
 fn numbers<const N: usize>(bytes: &[u8]) -> [u32; N] {
     let mut numbers = [0; N];
-    for (number, bytes) in numbers.iter_mut().zip(bytes.chunks_exact(4)) {
-        *number = bytes.iter().fold(0, |sum, byte| sum << 8 | u32::from(*byte));
+    for (number, bytes) in numbers.iter_mut().zip(bytes.as_chunks().0) {
+        *number = u32::from_be_bytes(*bytes);
     }
     numbers
 }

@@ -13,6 +13,7 @@ pub mod shell;
 mod small;
 pub mod state_dir;
 pub mod tag_keys;
+pub mod tls;
 mod usage_error;
 
 pub use clock::{now, utc};

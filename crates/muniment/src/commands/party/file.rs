@@ -61,6 +61,7 @@ mod tests {
         let clean = "name,title\norg:clinic,\"Clinic, North\"\norg:z\u{fc}rich-*,合肥\n";
         let expected = parse(clean.as_bytes()).unwrap();
         assert_eq!((expected.len(), expected[0].label.as_str()), (2, "Clinic, North"));
+        #[expect(clippy::little_endian_bytes, reason = "Windows writes UTF-16 so")]
         let utf16: Vec<u8> = format!("\u{feff}{clean}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         for variant in [
             format!("\u{feff}{}", clean.replace('\n', "\r\n")).as_bytes(),

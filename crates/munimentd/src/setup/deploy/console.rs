@@ -7,8 +7,8 @@ use clap::Args;
 use muniment_core::contact::is_address;
 use muniment_core::tag::{TagKey, TagKeys, Year};
 use muniment_io::tag_keys;
+use muniment_io::tls::provider;
 use muniment_peer::tls::{Role, certificates};
-use rustls::crypto::ring::default_provider;
 use rustls::sign::CertifiedKey;
 use toml::{Table, Value, toml};
 
@@ -162,7 +162,7 @@ fn take_certificate(dir: &Path, options: &Options) -> anyhow::Result<()> {
         certificates(chain).map_err(|why| anyhow!("--console-certificate {}: {why}", chain.display()))?;
     let wrong = |why: &dyn std::fmt::Display| anyhow!("--console-key {}: {why}", key.display());
     let private = muniment_io::pem::private_key(key).map_err(|why| wrong(&why))?;
-    CertifiedKey::from_der(chain.clone(), private, &default_provider())
+    CertifiedKey::from_der(chain.clone(), private, &provider())
         .map_err(|why| wrong(&format_args!("it is not the key of that certificate ({why})")))?;
 
     write(&dir.join(WEB_KEY), read_small(key)?)?;

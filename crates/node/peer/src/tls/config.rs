@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use muniment_io::tls::provider;
 use rustls::client::Resumption;
-use rustls::crypto::CryptoProvider;
 use rustls::server::NoServerSessionStorage;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, ServerConfig};
@@ -45,11 +45,6 @@ impl ServerPolicy {
         let roles = Role::callers().collect();
         Self { roles, names: Vec::new(), ledger: None, anonymous, http1: true }
     }
-}
-
-/// Returns the ring provider. Otherwise rustls would use whichever provider is compiled in.
-pub(super) fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
 }
 
 /// Configures a port: TLS 1.3, client certificates as in `policy`, and no tickets, resumption or early data.

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
 use muniment_io::pem::{certificates, private_key};
+use muniment_io::tls::provider;
 use rustls::SignatureScheme;
 use rustls::client::ResolvesClientCert;
 use rustls::server::{ClientHello, ResolvesServerCert};
@@ -14,7 +15,6 @@ use rustls_pki_types::{CertificateDer, UnixTime};
 use thiserror::Error;
 use x509_parser::parse_x509_certificate;
 
-use super::config::provider;
 use super::identity::{Identity, SpiffeId};
 use super::trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust};
 

@@ -12,6 +12,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use muniment_core::BureauNumber;
 use muniment_core::invitation::NodeEntry;
 use muniment_core::roster::{Roster, Standing};
+use muniment_io::tls::provider;
 use parking_lot::Mutex;
 use rustls::RootCertStore;
 use rustls::crypto::CryptoProvider;
@@ -26,7 +27,6 @@ use x509_parser::parse_x509_certificate;
 use x509_parser::public_key::PublicKey;
 use x509_parser::time::ASN1Time;
 
-use super::config::provider;
 use super::guard::{Bearer, Guard, OpenConnections};
 use super::hints::Hints;
 use super::identity::{Identity, IdentityError, SpiffeId};

@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
+use muniment_io::tls::provider;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
@@ -13,7 +14,7 @@ use rustls::{
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use webpki::ExpirationPolicy;
 
-use super::config::{ServerPolicy, provider};
+use super::config::ServerPolicy;
 use super::identity::SpiffeId;
 use super::ledger_trust::NotPinned;
 use super::trust::{Purpose, Refusal, Trust};

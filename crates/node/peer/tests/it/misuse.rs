@@ -159,7 +159,7 @@ const WRONG_VERSION: &[u8] = &[21, 3, 3, 0, 2, 2, 70];
 
 /// A client that accepts any server and presents `issued`, if given.
 fn gullible(issued: Option<&Issued>) -> ClientConfig {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = muniment_io::tls::provider();
     let builder = ClientConfig::builder_with_provider(provider).with_protocol_versions(&[&TLS13]);
     let builder =
         builder.expect("a version").dangerous().with_custom_certificate_verifier(Arc::new(Gullible));

@@ -93,7 +93,7 @@ impl<'a> Value<'a> {
 
     /// Reads it as an `AlgorithmIdentifier`.
     pub(super) fn identifier(self) -> Option<Identifier<'a>> {
-        let mut fields = Some(self.fields()).filter(|_| self.tag == SEQUENCE)?;
+        let mut fields = (self.tag == SEQUENCE).then(|| self.fields())?;
         let oid = fields.optional(OID)?.content;
         Some(Identifier { oid, parameters: if fields.0 == NULL { &[] } else { fields.0 } })
     }

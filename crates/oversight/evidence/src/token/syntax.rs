@@ -39,7 +39,7 @@ pub(super) fn certificate(value: Value<'_>) -> Option<()> {
 }
 
 fn extension(value: Value<'_>) -> Option<()> {
-    let mut fields = Some(value.fields()).filter(|_| value.tag == SEQUENCE)?;
+    let mut fields = (value.tag == SEQUENCE).then(|| value.fields())?;
     oid(fields.any()?)?;
     check(fields.optional(BOOLEAN).is_none_or(|critical| critical.content.len() == 1))?;
     check(only(fields)?.tag == OCTETS)
@@ -60,7 +60,7 @@ fn name(value: Value<'_>) -> Option<()> {
 }
 
 fn algorithm(value: Value<'_>) -> Option<()> {
-    let mut fields = Some(value.fields()).filter(|_| value.tag == SEQUENCE)?;
+    let mut fields = (value.tag == SEQUENCE).then(|| value.fields())?;
     oid(fields.any()?)?;
     if fields.0.is_empty() || fields.0 == NULL {
         return Some(());

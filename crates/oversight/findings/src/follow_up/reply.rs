@@ -82,7 +82,7 @@ impl Reply {
 
     /// The case through which it is about a leaf, unless it names that leaf itself.
     pub(super) fn through(&self, leaf: LeafIndex) -> Option<LeafIndex> {
-        Some(self.target).filter(|_| self.named().all(|named| named != leaf))
+        self.named().all(|named| named != leaf).then_some(self.target)
     }
 
     pub(crate) fn is_about(&self, bureau: u32, kind: FindingType) -> bool {

@@ -2,6 +2,7 @@
 
 // Lets clippy treat the helpers as test code, which may unwrap.
 #![cfg(test)]
+#![expect(clippy::little_endian_bytes, reason = "Windows writes UTF-16 so")]
 
 mod containers;
 mod damaged;

@@ -61,7 +61,7 @@ struct Version {
 }
 
 struct Entry {
-    key: SmallVec<[u8; INLINE_KEY_BYTES]>,
+    key: SmallVec<u8, INLINE_KEY_BYTES>,
     hash: u32,
     bucket: usize,
     object: Object,
@@ -140,7 +140,7 @@ impl Journal {
         let still_used_bytes = replaced.map_or(0, |entry| shared_bytes(&entry.object));
         let bytes = memory_bytes(key, Some(&object));
 
-        let mut entry = Arc::new(Entry { key: SmallVec::from_slice(key), hash, bucket, object });
+        let mut entry = Arc::new(Entry { key: SmallVec::from(key), hash, bucket, object });
         while let Err(refused) = self.list.append(self.length, entry) {
             entry = refused;
             self.move_to_new_list(self.list.store.clone());

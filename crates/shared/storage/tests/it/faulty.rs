@@ -106,7 +106,7 @@ impl Switches {
 
 /// Uses up one of the remaining failures, if there is one.
 fn take_failure(left: &AtomicU64) -> bool {
-    left.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok()
+    left.try_update(Ordering::SeqCst, Ordering::SeqCst, |left| left.checked_sub(1)).is_ok()
 }
 
 impl Disk for FaultyDisk {

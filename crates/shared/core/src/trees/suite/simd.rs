@@ -116,6 +116,7 @@ fn words(bytes: &Bytes) -> [u32; 8] {
     std::array::from_fn(|at| u32::from_le_bytes(words[at]))
 }
 
+#[expect(clippy::little_endian_bytes, reason = "blake3 is defined so")]
 fn bytes(words: &[u32; 8]) -> Bytes {
     let mut bytes = [0; OUT_LEN];
     let (parts, _) = bytes.as_chunks_mut();
