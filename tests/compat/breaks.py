@@ -2,11 +2,10 @@
 
 import json
 import re
+import tomllib
 from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
-
-import tomllib
 
 import fixture
 

@@ -3,10 +3,9 @@
 import json
 import os
 import re
+import tomllib
 import unittest
 from pathlib import Path
-
-import tomllib
 
 from cluster import directory, run, scratch
 

@@ -1,7 +1,5 @@
 """Members and replicas as processes on loopback, driven through the command line alone."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -16,11 +14,7 @@ import unittest
 import urllib.request
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import IO, TYPE_CHECKING, Any, NamedTuple
-
-if TYPE_CHECKING:
-    # Python 3.10 lacks it.
-    from typing import Self
+from typing import IO, Any, NamedTuple, Self
 
 # The founders.
 BUREAUS = ("hefei", "bozhou", "wuhu")

@@ -1,7 +1,5 @@
 """A ledger of many bureaus, each with the directory that `munimentd setup` gives it."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import time

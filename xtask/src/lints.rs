@@ -82,7 +82,7 @@ fn python(root: &Path) -> Result<Outcome, String> {
     tools::python(root, &[third_party::CYCLONEDX, analytics::DUCKDB])?;
     Ok(on(root, &ruff, &["check", "--quiet"], &all)
         .and(on(root, &ruff, &["format", "--diff", "--quiet"], &all))
-        .and(on(root, &mypy, &["--strict", "--cache-dir=target/mypy"], &sources)))
+        .and(on(root, &mypy, &["--strict", "--python-version=3.15", "--cache-dir=target/mypy"], &sources)))
 }
 
 fn shell(root: &Path) -> Result<Outcome, String> {

@@ -6,7 +6,7 @@ use crate::version::VERSION;
 use crate::{part, tools};
 
 /// The Python package that writes and validates CycloneDX, and a module of it.
-pub(crate) const CYCLONEDX: (&str, &str) = ("cyclonedx-python-lib[json-validation]==11.12.0", "cyclonedx");
+pub(crate) const CYCLONEDX: (&str, &str) = ("cyclonedx-python-lib[json-validation]==11.14.0", "cyclonedx");
 
 /// Writes them into the directory `out`, for release programs and the files copied from this machine.
 pub(crate) fn write(out: &Path, system_files: &[PathBuf]) -> Result<(), String> {

@@ -27,7 +27,7 @@ class ExportedLedger(Cluster):
     """Wuhu is the auditor, and has the context `auditor`."""
 
     @classmethod
-    def running(cls, defer: Defer, *options: str) -> "ExportedLedger":
+    def running(cls, defer: Defer, *options: str) -> ExportedLedger:
         made = tempfile.TemporaryDirectory(prefix="muniment-")
         defer(made.cleanup)
         home = Path(made.name)

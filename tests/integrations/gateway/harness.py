@@ -193,7 +193,7 @@ class Bridge:
         context = ["--config", "ledger/moved.toml", "--context", self.context]
         return [self.ledger.programs / "muniment", *context, "bridge", self.config, *options]
 
-    def start(self, *options: str) -> "Bridge":
+    def start(self, *options: str) -> Bridge:
         """Returns once the bridge listens, which needs no quorum."""
         printed = self.home / "stdout"
         with printed.open("wb") as stdout, (self.home / "stderr").open("ab") as stderr:

@@ -625,7 +625,7 @@ class Callers(Case):
         def is_taken(sent, trust):
             try:
                 return bridge.post("api", lines([sent]), tls=trust).status == 200
-            except (OSError, http.client.HTTPException):
+            except OSError, http.client.HTTPException:
                 return False
 
         old = issue()

@@ -75,7 +75,7 @@ class Application:
                 with suppress(http.client.IncompleteRead):
                     response.read(10 if gives_up else None)
                 return response.status
-        except (TimeoutError, ConnectionError):
+        except TimeoutError, ConnectionError:
             return None
         finally:
             connection.close()

@@ -10,7 +10,7 @@ import textwrap
 import time
 import unittest
 import urllib.parse
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from cluster import PATIENCE_S, Cluster, Json, event, run, wait_until
@@ -76,7 +76,7 @@ class Prometheus:
         # The first success may end a poll that was already running.
         for _ in range(2):
             self.wait_for(f"count(muniment_findings_last_success_timestamp_seconds > {time.time()}) == {len(WATCHED)}")
-        scraped_at = datetime.now(timezone.utc)
+        scraped_at = datetime.now(UTC)
         wait_until("the rules are evaluated", lambda: self.evaluated_at() > scraped_at)
 
 
@@ -106,12 +106,12 @@ class Alerts(unittest.TestCase):
     def open_case(self, leaf: int, answer_within_s: int) -> str:
         """Returns the case's leaf. A slow machine may miss a near deadline, and then tries a later one."""
         while True:
-            deadline = datetime.now(timezone.utc).replace(microsecond=0) + timedelta(seconds=answer_within_s)
+            deadline = datetime.now(UTC).replace(microsecond=0) + timedelta(seconds=answer_within_s)
             options = ["--against=bozhou", "--type=outside-grant", "--ground=No grant", "--answer-by"]
             try:
                 return str(self.cluster.json("wuhu", "case", "open", str(leaf), *options, deadline.isoformat())["leaf"])
             except AssertionError:
-                if datetime.now(timezone.utc) < deadline or answer_within_s > PATIENCE_S:
+                if datetime.now(UTC) < deadline or answer_within_s > PATIENCE_S:
                     raise
             answer_within_s *= 2
 

@@ -3,7 +3,7 @@
 import csv
 import re
 import threading
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from consortium import FIRST_YEAR, Consortium
 from harness import ROOT, Json
@@ -61,7 +61,7 @@ class Registry:
             table.writerows(self.rows.values())
             self.truth.actions.extend(self._changes)
             self._changes = []
-        exported = datetime.now(timezone.utc).isoformat(timespec="milliseconds")
+        exported = datetime.now(UTC).isoformat(timespec="milliseconds")
         options = ["--mapping=registry.toml", f"--tag-keys=ledger/{KEEPER}/tag-keys", f"--exported={exported}"]
         return ["record", "import", "registry.csv", *options]
 

@@ -23,10 +23,10 @@ class Finding(NamedTuple):
     # Whether the finding in the other side's report counts for both.
     is_duplicate: bool = False
 
-    def corrected(self) -> "Finding":
+    def corrected(self) -> Finding:
         return self._replace(state="cleared", reason="corrected")
 
-    def covered(self, by: str | None) -> "Finding":
+    def covered(self, by: str | None) -> Finding:
         return self.corrected()._replace(reason="covered_afterwards", covered_by=by)
 
     def is_counted(self) -> bool:
@@ -81,7 +81,7 @@ class Action:
     # The person on whose list this belongs at its bureau, with who used what.
     use: tuple[str, str, str] | None = None
     # The corrections, replies and cases that a package must add to it.
-    follow_up: list["Action"] = field(default_factory=list, repr=False)
+    follow_up: list[Action] = field(default_factory=list, repr=False)
     leaf: int | None = None
 
     def record(self) -> Json:

@@ -27,7 +27,7 @@ from cluster import ENVIRONMENT, PATIENCE_S
 
 LIBRARIES = ("rust", "go", "java")
 # The optimising compiler would take one of a small machine's cores for the whole run.
-JVM = ("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+JVM = ("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "--enable-native-access=ALL-UNNAMED")
 _SERIALS = itertools.count()
 
 
@@ -55,7 +55,7 @@ class Call:
             self.ending, self.message = word, rest
             self.ended.set()
 
-    def expect(self, *endings: str) -> "Call":
+    def expect(self, *endings: str) -> Call:
         """Waits for the end, which must be one of these."""
         assert self.ended.wait(PATIENCE_S), f"{self.verb} has not ended within {PATIENCE_S} s"
         found = f"{self.verb} ended as {self.ending} after {self.seconds:.1f} s"

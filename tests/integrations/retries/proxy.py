@@ -46,7 +46,7 @@ class Proxy:
         wrapper = [*NAMESPACE, "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', str(hosts)]
         self.driver = Driver(like.library, like.programs, files.with_suffix(".log"), wrapper)
 
-    def __enter__(self) -> "Proxy":
+    def __enter__(self) -> Proxy:
         return self
 
     def __exit__(self, *_: object) -> None:

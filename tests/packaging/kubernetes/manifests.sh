@@ -26,7 +26,7 @@ check() { # WHAT COMMAND...
 install_tools() {
   "$root/tests/packaging/kubernetes/lab/compile.sh" --no-addons
   [ -x "$python" ] || python3 -m venv "$root/target/tools/manifests"
-  local install=("$python" -m pip install --quiet --no-compile --disable-pip-version-check checkov==3.3.30 kubernetes-validate==1.37.0)
+  local install=("$python" -m pip install --quiet --no-compile --disable-pip-version-check checkov==3.4.20 kubernetes-validate==1.37.0)
   # pip does not ask again for a download that arrived damaged.
   "${install[@]}" || "${install[@]}" || "${install[@]}"
   command -v systemd-analyze >/dev/null && return
@@ -55,7 +55,7 @@ END
 # A service mesh takes `grpc` for HTTP/2 without TLS, and stock gRPC clients verify a DNS name.
 suits_other_software() {
   grep --quiet 'appProtocol: tls' "$work/bureau-example.yaml" && ! grep 'appProtocol: grpc' "$work"/*.yaml &&
-    grep --after-context 1 dnsNames: "$work/bureau-example.yaml" | grep --quiet -- '- muniment'
+    grep --quiet -- '- muniment' < <(grep --after-context 1 dnsNames: "$work/bureau-example.yaml")
 }
 
 valid() {

@@ -395,7 +395,7 @@ prometheus() {
   done <<<"$pages"
 }
 holds() { # EXPRESSION: Prometheus has something to answer
-  get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=$1" | grep --quiet '"value"'
+  get monitoring prometheus 9090 /api/v1/query --get --data-urlencode "query=$1" | grep '"value"' >/dev/null
 }
 lose_majority() {
   local code before
