@@ -1,6 +1,6 @@
 //! The tests in `tests/integrations/export`, which read the Parquet export with real engines.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use crate::part::Outcome;
 use crate::{compat, python, tools};
@@ -9,6 +9,7 @@ pub(crate) const FOLDER: &str = "tests/integrations/export";
 
 /// The Python package, and its module.
 pub(crate) const DUCKDB: (&str, &str) = ("duckdb==2.0.1", "duckdb");
+const SPARK: (&str, &str) = ("pyspark==4.3.0", "pyspark");
 
 pub(crate) fn export(root: &Path) -> Outcome {
     let modules = [
@@ -19,22 +20,21 @@ pub(crate) fn export(root: &Path) -> Outcome {
         "test_scheduled_export",
         "test_stored_exports",
     ];
-    unittest(root, &modules, None).unwrap_or_else(|error| Outcome::broken(&error))
+    unittest(root, &modules, &[]).unwrap_or_else(|error| Outcome::broken(&error))
 }
 
 pub(crate) fn spark(root: &Path) -> Outcome {
     let run = || {
         tools::java()?;
-        unittest(root, &["test_spark"], tools::conda(root, "spark", &["pyspark=4.1.2", "python=3.12"])?)
+        unittest(root, &["test_spark"], &[SPARK])
     };
     run().unwrap_or_else(|error| Outcome::broken(&error))
 }
 
-fn unittest(root: &Path, modules: &[&str], spark: Option<PathBuf>) -> Result<Outcome, String> {
-    let interpreter = tools::python(root, &[DUCKDB, compat::YAML])?;
-    let paths = spark.map(|prefix| ("MUNIMENT_SPARK", prefix));
+fn unittest(root: &Path, modules: &[&str], more_packages: &[(&str, &str)]) -> Result<Outcome, String> {
+    let interpreter = tools::python(root, &[&[DUCKDB, compat::YAML], more_packages].concat())?;
 
     // The tests of releases' exports are beside the stored releases.
     let folders = [FOLDER, compat::FOLDER];
-    Ok(python::unittest(interpreter, &folders, modules, &tools::long_programs()?, paths.as_slice()))
+    Ok(python::unittest(interpreter, &folders, modules, &tools::long_programs()?, &[]))
 }

@@ -4,6 +4,8 @@ import os
 import pickle
 import signal
 import subprocess
+import sys
+import sysconfig
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +14,7 @@ from engines import opening
 from cluster import Defer, free_ports, wait_until
 
 WORKERS = 2
-# It runs in Spark's own Python. Statements and rows are pickled.
+# It runs in its own process. Statements and rows are pickled.
 DRIVER = """
 import os, pickle, sys
 from pyspark.sql import SparkSession
@@ -27,12 +29,12 @@ while True:
 
 
 class Spark:
-    def __init__(self, prefix: Path, home: Path, export: Path, defer: Defer) -> None:
+    def __init__(self, home: Path, export: Path, defer: Defer) -> None:
         self._home = home
         self._defer = defer
         self._ports = free_ports()
 
-        spark_home = next(prefix.glob("lib/python3.*/site-packages/pyspark"))
+        spark_home = Path(sysconfig.get_path("purelib"), "pyspark")
         port = next(self._ports)
         master = f"spark://127.0.0.1:{port}"
         settings = {
@@ -63,7 +65,7 @@ class Spark:
             self._start(name, launcher, "org.apache.spark.deploy.worker.Worker", *local, *resources, master)
         wait_until("the workers have joined", lambda: self.log("master").count("Registering worker") >= WORKERS)
 
-        self._driver = self._start("driver", prefix / "bin/python", "-c", DRIVER)
+        self._driver = self._start("driver", sys.executable, "-c", DRIVER)
         for statement in opening("spark", export):
             self.rows(statement)
 

@@ -1,20 +1,14 @@
 """The guide's tests on a Spark cluster. On demand."""
 
-import os
-import unittest
-
 import test_guide
 from engines import QUERIES, DuckDb
 from spark_cluster import WORKERS, Spark
 
-from cluster import directory
 
-
-@unittest.skipUnless("MUNIMENT_SPARK" in os.environ, "SKIPPED: Spark comes from conda-forge, which needs micromamba")
 class CityInSpark(test_guide.CityInDuckDb):
     @classmethod
     def open_engine(cls):
-        return Spark(directory("MUNIMENT_SPARK"), cls.ledger.home, cls.export, cls.addClassCleanup)
+        return Spark(cls.ledger.home, cls.export, cls.addClassCleanup)
 
     def test_both_engines_give_the_same_rows(self):
         duckdb = DuckDb(self.export)
