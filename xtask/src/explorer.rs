@@ -116,7 +116,7 @@ fn prepare(root: &Path) -> Result<(), String> {
         let options =
             ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefer-offline", "--loglevel=error"];
         part::succeed(&mut npm(root, &options))
-            .map_err(|error| format!("{error}: the explorer's checks need Node.js 20.19 or newer, with npm"))
+            .map_err(|error| format!("{error}: the explorer's checks need Node.js 26 or newer, with npm"))
     })?;
     let sources = [root.join("proto"), own("buf.gen.yaml"), own("package-lock.json")];
     verifier::make_once(&own("src/gen"), &sources, || part::succeed(&mut npm(root, &["run", "generate"])))

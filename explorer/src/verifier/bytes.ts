@@ -93,7 +93,7 @@ export function parseHash(text: string, what: string): Uint8Array {
   return requireLength(parseBase64(text, what), HASH_BYTES, what);
 }
 
-export function parseDecimal(text: string, what: string, max: bigint = U64_MAX): bigint {
+export function parseDecimal(text: string, what: string, max = U64_MAX): bigint {
   if (!/^(0|[1-9][0-9]{0,19})$/.test(text) || BigInt(text) > max)
     malformed(`${what} is not a decimal up to ${max}`);
   return BigInt(text);
