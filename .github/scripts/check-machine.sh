@@ -8,7 +8,7 @@ fail() {
   exit 1
 }
 
-for program in go micromamba npm; do
+for program in go javac micromamba mvn npm; do
   command -v "$program" >/dev/null || fail "$program is not on the path: install it"
 done
 tests/packaging/kubernetes/lab/can-run.sh

@@ -77,6 +77,3 @@ jobs:
         with:
           rust-cache: lints
       - run: cargo xtask test advisories
-        env:
-          # OSV-Scanner needs a newer Go than the library.
-          GOTOOLCHAIN: auto

@@ -29,7 +29,7 @@ jobs:
         - /usr/local/lib/android:/unused/android
         - /usr/share/dotnet:/unused/dotnet
     env:
-      # Java 17 takes its default encoding from the locale.
+      # Java takes the encoding of file names and of its output from the locale.
       LANG: C.UTF-8
     steps:
       - name: Free disk space
@@ -39,15 +39,16 @@ jobs:
           # Earlier releases are built from the history.
           fetch-depth: 0
           persist-credentials: false
+      - uses: ./.github/actions/micromamba
       - run: .github/scripts/prepare-debian.sh
+      - uses: ./.github/actions/java
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: "22"
-      - uses: ./.github/actions/micromamba
+          node-version: "26"
       - run: .github/scripts/check-machine.sh
       - run: cargo xtask test --no-skips all

@@ -24,7 +24,7 @@ jobs:
       # buildah creates namespaces and mounts.
       options: --privileged
     env:
-      # Java 17 takes its default encoding from the locale.
+      # Java takes the encoding of file names and of its output from the locale.
       LANG: C.UTF-8
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
@@ -32,7 +32,9 @@ jobs:
           persist-credentials: false
       - if: github.ref_type == 'tag'
         run: .github/scripts/check-tag.sh "$GITHUB_REF_NAME"
+      - uses: ./.github/actions/micromamba
       - run: .github/scripts/prepare-debian.sh
+      - uses: ./.github/actions/java
       - run: cargo xtask test version
       - run: cargo xtask dist
       - run: cargo xtask image

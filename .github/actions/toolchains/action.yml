@@ -1,7 +1,7 @@
 name: Toolchains
 description: >-
   Installs the languages that CONTRIBUTING.md lists on an Ubuntu runner, and restores their caches. The runner has
-  rustup, Maven and a C compiler. The first job to end saves a cache, so jobs that need different contents must name
+  rustup and a C compiler. The first job to end saves a cache, so jobs that need different contents must name
   different files.
 inputs:
   rust-cache:
@@ -24,24 +24,21 @@ runs:
   steps:
     - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
       with:
-        go-version: "1.26"
+        go-version: "1.27"
         check-latest: true
         cache: ${{ inputs.go-cache != '' }}
         cache-dependency-path: ${{ inputs.go-cache }}
-    - uses: actions/setup-java@dd06d9cba3e5552c54d9f8ea23572deb30010f7c # v6.0.0
+    - uses: ./.github/actions/java
       with:
-        distribution: temurin
-        java-version: "17"
-        cache: ${{ inputs.maven-cache && 'maven' }}
-        cache-dependency-path: ${{ inputs.maven-cache }}
+        maven-cache: ${{ inputs.maven-cache }}
     - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
       with:
-        node-version: "22"
+        node-version: "26"
         cache: ${{ inputs.npm-cache && 'npm' }}
         cache-dependency-path: ${{ inputs.npm-cache }}
     - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
       with:
-        python-version: "3.11"
+        python-version-file: .python-version
     # The version in rust-toolchain.toml.
     - run: rustup toolchain install --no-self-update
       shell: bash
