@@ -1,6 +1,6 @@
 module muniment.example/compat
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/go-sql-driver/mysql v1.11.0

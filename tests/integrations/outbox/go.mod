@@ -1,7 +1,7 @@
 // The path is below the library's, so that the tests may import its internal packages.
 module muniment.example/muniment/tests/integrations/outbox
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/go-sql-driver/mysql v1.11.0
