@@ -20,29 +20,20 @@
   </modules>
 
   <properties>
-    <!--
-      frgaal is a javac that compiles Java 17's syntax for Java 11, and allows only Java 11's API.
-      It adds true records and sealed types below META-INF/versions, for Java 17 and later.
-    -->
-    <maven.compiler.compilerId>frgaal</maven.compiler.compilerId>
-    <maven.compiler.source>17</maven.compiler.source>
-    <maven.compiler.target>11</maven.compiler.target>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- A copy in the local repository could hide a newer build of the same version. -->
     <maven.install.skip>true</maven.install.skip>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The newest version with a Linux executable. Its output runs on the newer library. -->
-    <grpc.generator.version>1.83.1</grpc.generator.version>
-    <jackson.version>2.23.0</jackson.version>
-    <jna.version>5.18.1</jna.version>
-    <junit.version>5.14.4</junit.version>
-    <junit.platform.version>1.14.4</junit.platform.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <grpc.version>1.86.0</grpc.version>
+    <jackson.version>2.23.1</jackson.version>
+    <junit.version>6.1.3</junit.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Messages run only on a protobuf-java that is at least as new as their generator. -->
     <protobuf.generator.version>3.25.9</protobuf.generator.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
   </properties>
 
   <dependencyManagement>
@@ -101,7 +92,7 @@
         <!-- `cargo xtask test java` runs the compiled tests with this, without Maven. -->
         <groupId>org.junit.platform</groupId>
         <artifactId>junit-platform-console</artifactId>
-        <version>${junit.platform.version}</version>
+        <version>${junit.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -122,53 +113,33 @@
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
-          <configuration>
-            <archive>
-              <manifestEntries>
-                <Multi-Release>true</Multi-Release>
-              </manifestEntries>
-            </archive>
-          </configuration>
+          <version>3.5.1</version>
+        </plugin>
+        <plugin>
+          <artifactId>maven-dependency-plugin</artifactId>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.15.0</version>
+          <version>3.16.0</version>
           <configuration>
             <compilerArgs>
               <arg>-Xlint:all</arg>
               <arg>-Werror</arg>
-              <arg>-proc:none</arg>
             </compilerArgs>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerId>javac</compilerId>
-                <release>17</release>
-              </configuration>
-            </execution>
-          </executions>
-          <dependencies>
-            <dependency>
-              <groupId>org.frgaal</groupId>
-              <artifactId>compiler-maven-plugin</artifactId>
-              <version>25.0.0</version>
-            </dependency>
-          </dependencies>
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@../tests/jvm.options</argLine>
             <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
@@ -192,6 +163,29 @@
         </plugin>
       </plugins>
     </pluginManagement>
+    <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.8.0</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>25</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
 
   <profiles>
@@ -214,7 +208,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>

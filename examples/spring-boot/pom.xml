@@ -6,7 +6,7 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
   <groupId>example.bureau</groupId>
@@ -15,6 +15,7 @@
   <description>A Spring Boot application that publishes data sets in a ledger.</description>
 
   <properties>
+    <java.version>25</java.version>
     <!-- An absolute path. The default is the repository's place in the release archive. -->
     <muniment.repository>${project.basedir}/../../clients/java/repository</muniment.repository>
   </properties>
@@ -50,9 +51,19 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
           <compilerArgs>
-            <arg>-Xlint:all,-classfile,-options,-processing</arg>
+            <arg>-Xlint:all</arg>
             <arg>-Werror</arg>
           </compilerArgs>
+        </configuration>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
+            </manifestEntries>
+          </archive>
         </configuration>
       </plugin>
       <plugin>

@@ -22,7 +22,6 @@ from cluster import ENVIRONMENT, directory, event, run, scratch, wait_until
 DRIVERS = Path(__file__).resolve().parents[1] / "integrations/outbox/driver"
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
 CLASSPATH = os.environ["MUNIMENT_CLASSPATH"]
-SPRING_CLASSPATH = os.environ["MUNIMENT_SPRING_CLASSPATH"]
 # The rights of docs/clients/outbox.md, with which a relay cannot change the schema.
 GRANTS = {
     "postgresql": "GRANT SELECT, INSERT, UPDATE ON ALL TABLES IN SCHEMA public TO relay",
@@ -49,13 +48,13 @@ class Outboxes:
         run(["go", "build", "-buildvcs=false", "-o", program, "."], package)
         return [program]
 
-    def compile_java(self, source, *libraries):
+    def compile_java(self, source):
         """Returns the command that runs the class."""
         classes = scratch(self)
-        path = os.pathsep.join([str(classes), *libraries])
-        javac = ["javac", "-J-XX:TieredStopAtLevel=1", "--release", "17", "-proc:none"]
+        path = os.pathsep.join([str(classes), CLASSPATH])
+        javac = ["javac", "-J-XX:TieredStopAtLevel=1", "--release", "25", "-proc:none"]
         run([*javac, "-cp", path, "-d", classes, source])
-        return ["java", "-XX:TieredStopAtLevel=1", "-cp", path, source.stem]
+        return ["java", "-XX:TieredStopAtLevel=1", "--enable-native-access=ALL-UNNAMED", "-cp", path, source.stem]
 
     def check(self, name, program):
         self.cluster, self.answers = fixture.open_ledger(self.addCleanup, self.release, PROGRAMS)
@@ -104,10 +103,10 @@ class Programs(Outboxes):
         self.check("go", self.build_go(self.release))
 
     def test_java(self):
-        self.check("java", self.compile_java(self.release / "Client.java", CLASSPATH))
+        self.check("java", self.compile_java(self.release / "Client.java"))
 
     def test_spring_boot(self):
-        self.check("spring", self.compile_java(self.release / "Starter.java", CLASSPATH, SPRING_CLASSPATH))
+        self.check("spring", self.compile_java(self.release / "Starter.java"))
 
 
 class Drivers(Outboxes):
@@ -144,7 +143,7 @@ class Drivers(Outboxes):
         self.check("go", self.build_go(DRIVERS))
 
     def test_java(self):
-        self.check("java", self.compile_java(DRIVERS / "Driver.java", CLASSPATH))
+        self.check("java", self.compile_java(DRIVERS / "Driver.java"))
 
 
 ONLY_0_4 = [release for release in fixture.SINCE_0_4 if release not in fixture.SINCE_0_5]

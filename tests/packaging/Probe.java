@@ -83,12 +83,10 @@ class Probe implements ApplicationRunner, ClientInterceptor {
     addToOutbox();
     check(calls.get() > 0, "the interceptor saw calls");
     check(new DataItem("a", "b", 1).equals(new DataItem("a", "b", 1)), "records are values");
-    if (Runtime.version().feature() >= 17) {
-      check(DataItem.class.getSuperclass().getName().equals("java.lang.Record"), "true records");
-      check((Boolean) Class.class.getMethod("isSealed").invoke(Body.class), "sealed types");
-      check(Serializable.class.isAssignableFrom(RefusedException.Violation.class), "serializable");
-    }
-    System.out.println("probe passed on Java " + Runtime.version().feature());
+    check(DataItem.class.isRecord(), "true records");
+    check(Body.class.isSealed(), "sealed types");
+    check(Serializable.class.isAssignableFrom(RefusedException.Violation.class), "serializable");
+    System.out.println("probe passed");
   }
 
   private void addToOutbox() {

@@ -4,7 +4,6 @@ import contextlib
 import http.client
 import itertools
 import json
-import os
 import re
 import shutil
 import subprocess
@@ -21,7 +20,7 @@ from cluster import ENVIRONMENT, PATIENCE_S, directory, run, scratch, wait_until
 PACKAGE = directory("MUNIMENT_PACKAGE")
 REPOSITORY = PACKAGE / "clients/java/repository"
 MUNIMENTD = directory("MUNIMENT_PROGRAMS") / "munimentd"
-JAVA_11_CLASS_VERSION = 55
+JAVA_25_CLASS_VERSION = 69
 QUICK_JVM = "-XX:TieredStopAtLevel=1"
 QUEUED = 300
 LOAD_THREADS = 8
@@ -39,8 +38,9 @@ WITHOUT_CLIENT = (
 )
 BOUNCY_CASTLE_1_70 = "org.bouncycastle:bcprov-jdk15on:1.70"
 PROTOBUF_3_25 = "com.google.protobuf:protobuf-java:3.25.5"
+OLDEST_BOOT = "3.5.16"
 SPRING_GRPC = {
-    "boot": "3.5.16",
+    "boot": OLDEST_BOOT,
     "bom": "org.springframework.grpc:spring-grpc-dependencies:0.11.0",
     "first": ["org.springframework.grpc:spring-grpc-core:0.11.0"],
 }
@@ -82,7 +82,7 @@ def published(name):
 
 
 class Application(unittest.TestCase):
-    def check(self, boot=None, bom=None, first=(), shaded=False, java_11=False):
+    def check(self, boot=None, bom=None, first=(), shaded=False):
         """Builds and tests the example with these changes, and runs its jar. Returns the names of the jars in that."""
         project = scratch(self) / "example"
         shutil.copytree(PACKAGE / "examples/spring-boot", project)
@@ -90,8 +90,6 @@ class Application(unittest.TestCase):
         pom = project / "pom.xml"
         if boot:
             replace(pom, r"(starter-parent</artifactId>\s*<version>)[^<]+", rf"\g<1>{boot}")
-        if java_11:
-            replace(pom, "<properties>", r"\g<0><maven.compiler.release>11</maven.compiler.release>")
         replace(pom, "<dependencies>", r"\g<0>" + "".join(map(dependency, [*first, *FOR_PROBE])))
         if bom:
             imported = dependency(bom, "<type>pom</type><scope>import</scope>")
@@ -104,7 +102,7 @@ class Application(unittest.TestCase):
             replace(pom, r"</dependencies>\n", client + r"\g<0>")
             replace(probe, "import io.grpc", "import muniment.shaded.io.grpc")
         self.build(project)
-        self.start(project, os.environ.get("MUNIMENT_JAVA_11", "java") if java_11 else "java")
+        self.start(project)
         with zipfile.ZipFile(project / "target/catalogue.jar") as jar:
             jars = {Path(name).stem for name in jar.namelist() if name.endswith(".jar")}
         self.assertLessEqual({"-".join(each.split(":")[1:]) for each in first}, jars)
@@ -112,7 +110,7 @@ class Application(unittest.TestCase):
 
     def build(self, project):
         # Maven never fetches a version twice, so an earlier build's copies must go.
-        purge = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:purge-local-repository"
+        purge = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:purge-local-repository"
         command = ["mvn", "--batch-mode", "--no-transfer-progress", purge, "package"]
         command += ["-DmanualInclude=example.muniment", "-DreResolve=false"]
         command += [f"-Dmuniment.repository={REPOSITORY}", f"-DargLine={QUICK_JVM}"]
@@ -120,7 +118,7 @@ class Application(unittest.TestCase):
         built = run(command, project, environment=environment)
         self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", built.stdout)
 
-    def start(self, project, java):
+    def start(self, project):
         log = project / "ledger.log"
         with log.open("w") as out:
             command = [MUNIMENTD, "dev", "--data", project / "ledger"]
@@ -131,7 +129,7 @@ class Application(unittest.TestCase):
         database = self.enterContext(postgres.server(directory("MUNIMENT_POSTGRES_BIN")))
         with published("muniment-client") as jar:
             database.execute("postgres", jar.read("muniment/client/outbox-postgresql.sql").decode())
-        command = [java, QUICK_JVM, "-jar", "target/catalogue.jar", "dataset:lawyers", "--server.port=0"]
+        command = ["java", QUICK_JVM, "-jar", "target/catalogue.jar", "dataset:lawyers", "--server.port=0"]
         command += ["--muniment.contexts=ledger/contexts.toml", "--muniment.outbox.dialect=postgresql"]
         command += [f"--muniment.{name}={PATIENCE_S}s" for name in ("deadline", "close-timeout")]
         command += [f"--spring.datasource.url=jdbc:{database.url('postgres')}"]
@@ -144,10 +142,9 @@ class Application(unittest.TestCase):
         self.addCleanup(application.kill)
         wait_until("the probe ends", lambda: application.poll() is not None or "probe passed" in output.read_text())
         self.assertIsNone(application.poll(), output.read_text())
-        print(re.search(r"probe passed on Java \d+", output.read_text())[0], flush=True)
         port = int(re.search(r"Tomcat started on port\D+(\d+)", output.read_text())[1])
         self.check_outbox(port, database)
-        self.assertNotRegex(output.read_text(), r" WARN | ERROR |SLF4J")
+        self.assertNotRegex(output.read_text(), r" WARN | ERROR |SLF4J|WARNING")
         self.check_health(port, database)
         self.check_sigterm(port, application, project)
 
@@ -202,17 +199,14 @@ class Usual(Application):
 class Others(Application):
     """Each artifact in the oldest surroundings that it supports, and in some between."""
 
-    def test_boot_2_7_and_protobuf_3_25_on_java_11(self):
-        jars = self.check(boot="2.7.18", first=[PROTOBUF_3_25], java_11=True)
-        self.assertLessEqual({"jackson-databind-2.13.5", "slf4j-api-1.7.36"}, jars)
+    def test_boot_3_5_and_protobuf_3_25(self):
+        jars = self.check(boot=OLDEST_BOOT, first=[PROTOBUF_3_25])
+        self.assertLessEqual({"jackson-databind-2.21.4", "slf4j-api-2.0.18"}, jars)
 
-    def test_shaded_beside_old_bouncy_castle_grpc_and_protobuf_on_java_11(self):
+    def test_shaded_beside_old_bouncy_castle_grpc_and_protobuf(self):
         old = [BOUNCY_CASTLE_1_70, "io.grpc:grpc-netty-shaded:1.51.0", "com.google.protobuf:protobuf-java:3.21.12"]
-        jars = self.check(boot="2.7.18", first=old, shaded=True, java_11=True)
+        jars = self.check(boot=OLDEST_BOOT, first=old, shaded=True)
         self.assertFalse([name for name in jars if re.search("jdk18on|toml|muniment-(proto|verifier)", name)])
-
-    def test_boot_3_2(self):
-        self.check(boot="3.2.12")
 
     def test_spring_grpc_0_11(self):
         self.assertIn("grpc-netty-shaded-1.74.0", self.check(**SPRING_GRPC))
@@ -225,15 +219,15 @@ class Others(Application):
 
 
 class Jars(unittest.TestCase):
-    def test_java_11_can_load_every_class(self):
+    def test_java_25_can_load_every_class(self):
         for artifact in ("proto", "verifier", "client", "client-shaded", "junit", "spring-boot-starter"):
             with published(f"muniment-{artifact}") as jar:
-                classes = [name for name in jar.namelist() if re.fullmatch(r"(?!META-INF/).*\.class", name)]
+                classes = [name for name in jar.namelist() if name.endswith(".class")]
                 newest = max(int.from_bytes(jar.read(name)[6:8], "big") for name in classes)
-                self.assertEqual(newest, JAVA_11_CLASS_VERSION, artifact)
+                self.assertEqual(newest, JAVA_25_CLASS_VERSION, artifact)
 
     def test_nothing_in_the_shaded_jar_can_collide(self):
-        own = r"(META-INF/versions/\d+/)?muniment/|META-INF/(MANIFEST\.MF|licenses/|sbom/|services/muniment\.)|.*/$"
+        own = r"muniment/|META-INF/(MANIFEST\.MF|licenses/|sbom/|services/muniment\.)|.*/$"
         with published("muniment-client-shaded") as jar:
             self.assertEqual([name for name in jar.namelist() if not re.match(own, name)], [])
 

@@ -24,7 +24,7 @@ fn rust(root: &Path) -> Result<Outcome, String> {
 }
 
 fn go(root: &Path) -> Result<Outcome, String> {
-    let mut govulncheck = Command::new(tools::go_tool(root, "golang.org/x/vuln/cmd/govulncheck", "v1.10.0")?);
+    let mut govulncheck = Command::new(tools::go_tool(root, "golang.org/x/vuln/cmd/govulncheck", "v1.11.0")?);
     Ok(part::check(govulncheck.arg("./...").current_dir(Language::Go.library(root))))
 }
 
@@ -36,10 +36,10 @@ fn java(root: &Path) -> Result<Outcome, String> {
         "--quiet",
         "-DskipTests",
         "package",
-        "org.cyclonedx:cyclonedx-maven-plugin:2.9.1:makeAggregateBom",
+        "org.cyclonedx:cyclonedx-maven-plugin:2.9.3:makeAggregateBom",
     ]);
     part::succeed(maven.current_dir(&library))?;
-    let scanner = tools::go_tool(root, "github.com/google/osv-scanner/v2/cmd/osv-scanner", "v2.6.0")?;
+    let scanner = tools::go_tool(root, "github.com/google/osv-scanner/v2/cmd/osv-scanner", "v2.7.1")?;
     let arguments = ["scan", "source", "--lockfile", "target/bom.json"];
     Ok(part::check(Command::new(scanner).args(arguments).current_dir(library)))
 }

@@ -35,7 +35,7 @@ impl Language {
 /// The Java modules that have tests.
 const JAVA_TESTS: [&str; 3] = ["tests", "client", "verifier"];
 /// The Maven goal that writes a module's dependencies to a file, in the form of a class path.
-const WRITE_CLASS_PATH: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath";
+const WRITE_CLASS_PATH: &str = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath";
 /// The packages of the Go library and its examples, as seen from `examples/go`.
 const GO_PACKAGES: [&str; 2] = ["muniment.example/muniment/...", "./..."];
 

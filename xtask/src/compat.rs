@@ -12,7 +12,7 @@ pub(crate) const PREVIOUS_RELEASE: &str = "b276367e";
 pub(crate) const FOLDER: &str = "tests/compat";
 
 /// The Python package that reads released manifests, and its module.
-pub(crate) const YAML: (&str, &str) = ("PyYAML==6.0.3", "yaml");
+pub(crate) const YAML: (&str, &str) = ("PyYAML==6.0.5", "yaml");
 
 /// Every release's stored ledger opens, and the changelog has every intended break. This needs only the two
 /// programs, and Python's standard library.
@@ -49,10 +49,9 @@ pub(crate) fn libraries(root: &Path) -> Outcome {
         clients::java_build(root)?;
         outbox::debian_programs()?;
 
-        // The module `tests` depends on the libraries and the databases' drivers, and the starter on Boot.
+        // The module `tests` depends on the libraries, the databases' drivers and Spring Boot.
         let paths = [
             ("MUNIMENT_CLASSPATH", clients::java_dependencies(root, "tests")?.into()),
-            ("MUNIMENT_SPRING_CLASSPATH", clients::java_dependencies(root, "spring-boot-starter")?.into()),
             ("MUNIMENT_POSTGRES_BIN", outbox::postgres()?),
         ];
         Ok(python::unittest("python3", &[FOLDER], &["test_libraries"], &tools::long_programs()?, &paths))

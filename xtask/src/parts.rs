@@ -41,22 +41,20 @@ const fn part(name: &'static str, run: fn(&Path) -> Outcome, about: &'static str
 }
 
 const NEXTEST: &str = "cargo-nextest";
-const JAVA: &str = "a JDK with Maven";
 const NPM: &str = "the explorer's npm packages";
 const PYTHON: &str = "Python libraries";
 const GO_TOOLS: &str = "protoc-gen-go and grpcurl";
 const LAB: &str = "the packages of tests/packaging/kubernetes/lab";
-const DATABASES: &[&str] = &[JAVA, "PostgreSQL", "MariaDB", "faketime"];
-const PROVINCE: &[&str] = &[JAVA, "PostgreSQL", "MariaDB", "faketime", "nginx", "syslog-ng", "restic"];
+const DATABASES: &[&str] = &["PostgreSQL", "MariaDB", "faketime"];
+const PROVINCE: &[&str] = &["PostgreSQL", "MariaDB", "faketime", "nginx", "syslog-ng", "restic"];
 
 pub(crate) const PARTS: &[Part] = &[
     // Preparation.
     part("tools", tools::install_all, "install the tools of the other parts ahead of time")
         .local(&[NEXTEST, "the linters", "SeaweedFS", "oauth2-proxy", "Glewlwyd"])
-        .system(&[JAVA, "restic", "binutils", "the servers and the browser of `integrations`"]),
+        .system(&["restic", "binutils", "the servers and the browser of `integrations`"]),
     part("compilers", clients::compile_ahead, "compile the Go and Java code ahead of time")
-        .local(&[GO_TOOLS])
-        .system(&[JAVA]),
+        .local(&[GO_TOOLS]),
     part("build", rust::build, "compile the programs and all tests"),
     part("build-long", rust::build_long, "compile the programs of the long groups, partly optimised"),
     part("lab", kubernetes::prepare, "install what `manifests` needs").local(&["Kubernetes"]).system(&[LAB]),
@@ -74,8 +72,7 @@ pub(crate) const PARTS: &[Part] = &[
     part("lints", lints::rust, "clippy"),
     part("rustdoc", lints::rustdoc, "links and markup in Rust documentation"),
     part("advisories", advisories::check, "known vulnerabilities of dependencies; needs the internet")
-        .local(&["vulnerability scanners"])
-        .system(&[JAVA]),
+        .local(&["vulnerability scanners"]),
     // Rust.
     part("rust-quick", rust::quick, "the crates, a few simulated runs, the tutorial and the demo")
         .local(&[NEXTEST]),
@@ -95,10 +92,10 @@ pub(crate) const PARTS: &[Part] = &[
     part("web-verifier", explorer::verifier, "the TypeScript verifier against the Rust one").local(&[NPM]),
     part("c2sp", verifier::c2sp, "checkpoints and proofs under Go's transparency log libraries"),
     part("go", clients::go, "the Go library against real members").local(&[GO_TOOLS]),
-    part("java", clients::java, "the Java library against real members, and javac -Xlint").system(&[JAVA]),
+    part("java", clients::java, "the Java library against real members, and javac -Xlint"),
     // Integrations.
     part("scenarios", scenarios::test, "the retry policy's scenarios against all three libraries")
-        .system(&[JAVA, "HAProxy"]),
+        .system(&["HAProxy"]),
     part("outbox", outbox::test, "the Go and Java outboxes against PostgreSQL, MariaDB and real members")
         .system(DATABASES),
     part("mysql", outbox::mysql, "the Go and Java outboxes against MySQL; needs micromamba")
@@ -112,9 +109,7 @@ pub(crate) const PARTS: &[Part] = &[
         .system(&["faketime"]),
     part("export", analytics::export, "the Parquet export in DuckDB, and kills of it and of the audit")
         .local(&[PYTHON]),
-    part("spark", analytics::spark, "the export's queries on a Spark cluster; needs micromamba")
-        .local(&[PYTHON, "Spark"])
-        .system(&[JAVA]),
+    part("spark", analytics::spark, "the export's queries on a Spark cluster").local(&[PYTHON, "Spark"]),
     part("monitoring", monitoring::test, "the alerts about findings and cases").local(&["Prometheus"]),
     part("web", explorer::browser, "the explorer, the console and the verifier in Chromium")
         .local(&[NPM, "oauth2-proxy", "Glewlwyd"])
@@ -129,9 +124,8 @@ pub(crate) const PARTS: &[Part] = &[
     )
     .local(&[PYTHON])
     .system(PROVINCE),
-    part("spring", applications::others, "the Java libraries on Java 11, and with more of Spring Boot")
-        .local(&["Java 11"])
-        .system(&[JAVA, "PostgreSQL"]),
+    part("spring", applications::others, "the Java libraries with older versions of Spring Boot and gRPC")
+        .system(&["PostgreSQL"]),
     // Releases and packages.
     part("stored", compat::stored, "each release's stored ledger opens"),
     part("released", compat::released, "the current programs against what releases stored and offered")
@@ -143,10 +137,10 @@ pub(crate) const PARTS: &[Part] = &[
     part("format-8001", compat::format_8001, "export and verify ledgers written by commit 30fe4a2"),
     part("archive", packaging::archive, "the archive's contents, and its examples against its libraries")
         .local(&[PYTHON])
-        .system(&[JAVA, "PostgreSQL", "binutils"]),
+        .system(&["PostgreSQL", "binutils"]),
     part("package", packaging::package, "the demo from the release archive and after cargo install")
         .local(&[PYTHON])
-        .system(&[JAVA, "binutils"]),
+        .system(&["binutils"]),
     part("overlay", packaging::overlay, "the options of `setup deploy` for Kubernetes, without a cluster"),
     part("manifests", kubernetes::manifests, "the image, the manifests, and the operator's guide on systemd")
         .local(&[PYTHON, "Kubernetes", "oauth2-proxy"])

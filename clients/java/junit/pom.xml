@@ -9,7 +9,7 @@
     <version>0.6.0</version>
   </parent>
   <artifactId>muniment-junit</artifactId>
-  <description>A JUnit 5 extension that runs a development ledger.</description>
+  <description>A JUnit extension that runs a development ledger.</description>
 
   <dependencies>
     <dependency>

@@ -11,11 +11,6 @@
   <artifactId>muniment-proto</artifactId>
   <description>The messages generated from the schema, package muniment.v1. No gRPC.</description>
 
-  <properties>
-    <maven.compiler.compilerId>javac</maven.compiler.compilerId>
-    <maven.compiler.release>11</maven.compiler.release>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -23,6 +18,7 @@
       <version>${protobuf.generator.version}</version>
     </dependency>
     <dependency>
+      <!-- The version that gRPC depends on, whose messages run on the generator's protobuf-java. -->
       <groupId>com.google.api.grpc</groupId>
       <artifactId>proto-google-common-protos</artifactId>
       <version>2.64.1</version>

@@ -9,7 +9,7 @@
     <version>0.6.0</version>
   </parent>
   <artifactId>muniment-client-shaded</artifactId>
-  <description>The client and the verifier, with private copies of every dependency but JNA and SLF4J.</description>
+  <description>The client and the verifier, with private copies of every dependency but SLF4J.</description>
 
   <dependencies>
     <dependency>
@@ -18,12 +18,6 @@
       <version>${project.version}</version>
       <!-- It is in the jar, so applications must not get it or its dependencies. -->
       <optional>true</optional>
-    </dependency>
-    <dependency>
-      <!-- Its native code names its classes, so they cannot be moved. -->
-      <groupId>net.java.dev.jna</groupId>
-      <artifactId>jna</artifactId>
-      <version>${jna.version}</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -48,7 +42,6 @@
       <plugin>
         <!-- The artifacts' licence files have the same names, so each gets a directory. -->
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
         <executions>
           <execution>
             <phase>prepare-package</phase>
@@ -67,7 +60,7 @@
       <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>2.9.1</version>
+        <version>2.9.3</version>
         <executions>
           <execution>
             <phase>prepare-package</phase>
@@ -93,7 +86,6 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <artifactSet>
                 <excludes>
-                  <exclude>net.java.dev.jna:*</exclude>
                   <exclude>org.slf4j:*</exclude>
                   <!-- These hold only annotations. -->
                   <exclude>com.google.android:*</exclude>
@@ -139,7 +131,6 @@
                     <include>io/**</include>
                     <include>org/**</include>
                     <include>muniment/**</include>
-                    <include>META-INF/versions/*/muniment/**</include>
                     <include>META-INF/services/io.grpc.*</include>
                     <include>META-INF/licenses/**</include>
                     <include>META-INF/sbom/**</include>
@@ -155,12 +146,6 @@
               <transformers>
                 <transformer
                     implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-                <transformer
-                    implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <manifestEntries>
-                    <Multi-Release>true</Multi-Release>
-                  </manifestEntries>
-                </transformer>
               </transformers>
             </configuration>
           </execution>

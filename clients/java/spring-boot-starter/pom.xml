@@ -9,7 +9,7 @@
     <version>0.6.0</version>
   </parent>
   <artifactId>muniment-spring-boot-starter</artifactId>
-  <description>A client, an outbox and its relay for Spring Boot 2.7 and later.</description>
+  <description>A client, an outbox and its relay for Spring Boot 3.5 and later.</description>
 
   <dependencies>
     <dependency>
@@ -21,19 +21,32 @@
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-autoconfigure</artifactId>
-      <version>2.7.18</version>
+      <version>3.5.16</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
       <artifactId>spring-jdbc</artifactId>
-      <version>5.3.31</version>
+      <version>6.2.19</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
-      <version>1.9.17</version>
+      <version>1.15.12</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-actuator</artifactId>
+      <version>3.5.16</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <!-- Boot 4 has its health indicators here. -->
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-health</artifactId>
+      <version>4.0.0</version>
       <scope>provided</scope>
     </dependency>
   </dependencies>

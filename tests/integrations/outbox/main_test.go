@@ -52,6 +52,7 @@ func run(m *testing.M) error {
 	drivers = map[string][]string{
 		"go": {filepath.Join(dir, "driver")},
 		"java": {"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
+			"--enable-native-access=ALL-UNNAMED",
 			"-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-cp", dir + ":" + classpath, "Driver"},
 	}
 	if flag.Parse(); flag.Lookup("test.bench").Value.String() != "" {

@@ -23,7 +23,8 @@ def build_drivers(into: Path) -> Drivers:
     run(
         ["javac", *(f"-J{it}" for it in quick), "-proc:none", "-cp", classes, "-d", into, "driver/Driver.java"], sources
     )
-    return {"go": [f"{into}/driver"], "java": ["java", *quick, "-cp", f"{into}:{classes}", "Driver"]}
+    java = ["java", *quick, "--enable-native-access=ALL-UNNAMED", "-cp", f"{into}:{classes}", "Driver"]
+    return {"go": [f"{into}/driver"], "java": java}
 
 
 class Service:

@@ -1,7 +1,5 @@
 package muniment.client;
 
-import static java.util.stream.Collectors.toUnmodifiableList;
-
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
@@ -9,6 +7,7 @@ import com.google.rpc.ErrorInfo;
 import com.google.rpc.PreconditionFailure;
 import com.google.rpc.QuotaFailure;
 import com.google.rpc.RetryInfo;
+import java.io.Serializable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,21 +16,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * The ledger refused the call. Nothing was written, except as {@link Reason#REQUEST_ID_REUSED}
  * describes.
  */
 public final class RefusedException extends MunimentException {
-  private static final long serialVersionUID = 1;
+  private static final long serialVersionUID = 2;
 
   private final Reason reason;
   private final TreeMap<String, String> metadata;
-
-  /** Pairs of a subject and a description, because a violation is not serializable on Java 11. */
-  private final String[][] violations;
-
+  private final Violation[] violations;
   private final Duration retryDelay;
 
   /**
@@ -40,7 +35,7 @@ public final class RefusedException extends MunimentException {
    * @param subject the field's path, or what else the violation is about
    * @param description what is wrong
    */
-  public record Violation(String subject, String description) implements SerializableRecord {}
+  public record Violation(String subject, String description) implements Serializable {}
 
   private RefusedException(
       String message,
@@ -51,10 +46,7 @@ public final class RefusedException extends MunimentException {
     super(message, null);
     this.reason = reason;
     this.metadata = new TreeMap<>(metadata);
-    this.violations =
-        violations.stream()
-            .map(each -> new String[] {each.subject(), each.description()})
-            .toArray(String[][]::new);
+    this.violations = violations.toArray(Violation[]::new);
     this.retryDelay = delay;
   }
 
@@ -125,9 +117,7 @@ public final class RefusedException extends MunimentException {
 
   /** Returns up to eight violations, such as the fields that are invalid. */
   public List<Violation> violations() {
-    return Stream.of(violations)
-        .map(pair -> new Violation(pair[0], pair[1]))
-        .collect(toUnmodifiableList());
+    return List.of(violations);
   }
 
   Duration retryDelay() {

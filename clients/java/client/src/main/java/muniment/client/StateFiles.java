@@ -73,8 +73,8 @@ final class StateFiles {
   }
 
   /**
-   * The directory's owner could have replaced the file with a symbolic link. Java 11's plain view
-   * follows that when it sets permissions, and the secure stream's does not.
+   * The directory's owner could have replaced the file with a symbolic link. The plain view follows
+   * that when it sets permissions, despite NOFOLLOW_LINKS, and the secure stream's does not.
    */
   private static PosixFileAttributeView viewOf(DirectoryStream<Path> directory, Path file) {
     return directory instanceof SecureDirectoryStream<Path> secure

@@ -97,12 +97,11 @@ final class StateLock {
     try {
       Flock.load();
       return true;
-    } catch (Error | RuntimeException e) {
-      // JNA reports a native library of another version as a plain Error.
+    } catch (ExceptionInInitializerError e) {
       LoggerFactory.getLogger(StateLock.class)
           .warn(
-              "Cannot load JNA ({}): do not share the state directory with another program",
-              e.toString());
+              "Cannot call flock ({}): do not share the state directory with another program",
+              e.getCause().toString());
       return false;
     }
   }

@@ -14,7 +14,7 @@ import org.springframework.beans.factory.BeanFactory;
 /** Checks that the ledger answers, and that the relay's latest round succeeded, if there is one. */
 final class LedgerHealth {
   /** The details have this key exactly if the check failed. */
-  static final String ERROR = "error";
+  private static final String ERROR = "error";
 
   private static final Duration DEADLINE = Duration.ofSeconds(5);
 
@@ -37,5 +37,10 @@ final class LedgerHealth {
       }
     }
     return details;
+  }
+
+  /** Returns the code of Boot's status for these details. */
+  static String status(Map<String, Object> details) {
+    return details.containsKey(ERROR) ? "DOWN" : "UP";
   }
 }

@@ -19,7 +19,7 @@ import org.springframework.core.env.Environment;
  * destroys beans: after the web server has drained, and after every bean that depends on them.
  */
 @AutoConfiguration
-@Import({OutboxConfiguration.class, HealthRegistrar.class})
+@Import({OutboxConfiguration.class, HealthConfiguration.class})
 public class MunimentAutoConfiguration {
   MunimentAutoConfiguration() {}
 
