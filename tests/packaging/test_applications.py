@@ -38,6 +38,8 @@ WITHOUT_CLIENT = (
 )
 BOUNCY_CASTLE_1_70 = "org.bouncycastle:bcprov-jdk15on:1.70"
 PROTOBUF_3_25 = "com.google.protobuf:protobuf-java:3.25.5"
+# Java warns when an older protobuf-java uses sun.misc.Unsafe.
+ALLOW_UNSAFE = ["--sun-misc-unsafe-memory-access=allow"]
 OLDEST_BOOT = "3.5.16"
 SPRING_GRPC = {
     "boot": OLDEST_BOOT,
@@ -82,7 +84,7 @@ def published(name):
 
 
 class Application(unittest.TestCase):
-    def check(self, boot=None, bom=None, first=(), shaded=False):
+    def check(self, boot=None, bom=None, first=(), shaded=False, java_options=()):
         """Builds and tests the example with these changes, and runs its jar. Returns the names of the jars in that."""
         project = scratch(self) / "example"
         shutil.copytree(PACKAGE / "examples/spring-boot", project)
@@ -102,7 +104,7 @@ class Application(unittest.TestCase):
             replace(pom, r"</dependencies>\n", client + r"\g<0>")
             replace(probe, "import io.grpc", "import muniment.shaded.io.grpc")
         self.build(project)
-        self.start(project)
+        self.start(project, java_options)
         with zipfile.ZipFile(project / "target/catalogue.jar") as jar:
             jars = {Path(name).stem for name in jar.namelist() if name.endswith(".jar")}
         self.assertLessEqual({"-".join(each.split(":")[1:]) for each in first}, jars)
@@ -118,7 +120,7 @@ class Application(unittest.TestCase):
         built = run(command, project, environment=environment)
         self.assertIn("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0", built.stdout)
 
-    def start(self, project):
+    def start(self, project, java_options):
         log = project / "ledger.log"
         with log.open("w") as out:
             command = [MUNIMENTD, "dev", "--data", project / "ledger"]
@@ -129,7 +131,8 @@ class Application(unittest.TestCase):
         database = self.enterContext(postgres.server(directory("MUNIMENT_POSTGRES_BIN")))
         with published("muniment-client") as jar:
             database.execute("postgres", jar.read("muniment/client/outbox-postgresql.sql").decode())
-        command = ["java", QUICK_JVM, "-jar", "target/catalogue.jar", "dataset:lawyers", "--server.port=0"]
+        command = ["java", QUICK_JVM, *java_options, "-jar", "target/catalogue.jar"]
+        command += ["dataset:lawyers", "--server.port=0"]
         command += ["--muniment.contexts=ledger/contexts.toml", "--muniment.outbox.dialect=postgresql"]
         command += [f"--muniment.{name}={PATIENCE_S}s" for name in ("deadline", "close-timeout")]
         command += [f"--spring.datasource.url=jdbc:{database.url('postgres')}"]
@@ -200,7 +203,7 @@ class Others(Application):
     """Each artifact in the oldest surroundings that it supports, and in some between."""
 
     def test_boot_3_5_and_protobuf_3_25(self):
-        jars = self.check(boot=OLDEST_BOOT, first=[PROTOBUF_3_25])
+        jars = self.check(boot=OLDEST_BOOT, first=[PROTOBUF_3_25], java_options=ALLOW_UNSAFE)
         self.assertLessEqual({"jackson-databind-2.21.4", "slf4j-api-2.0.18"}, jars)
 
     def test_shaded_beside_old_bouncy_castle_grpc_and_protobuf(self):
@@ -209,7 +212,7 @@ class Others(Application):
         self.assertFalse([name for name in jars if re.search("jdk18on|toml|muniment-(proto|verifier)", name)])
 
     def test_spring_grpc_0_11(self):
-        self.assertIn("grpc-netty-shaded-1.74.0", self.check(**SPRING_GRPC))
+        self.assertIn("grpc-netty-shaded-1.74.0", self.check(**SPRING_GRPC, java_options=ALLOW_UNSAFE))
 
     def test_shaded_beside_spring_grpc_0_11(self):
         self.check(**SPRING_GRPC, shaded=True)
