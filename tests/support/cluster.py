@@ -11,6 +11,7 @@ import tempfile
 import threading
 import time
 import unittest
+import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -327,8 +328,13 @@ class Cluster:
         self.kill(*self.members)
 
     def http(self, bureau: str, path: str) -> str:
-        with _WITHOUT_PROXY.open(f"http://{self.addresses[bureau]['internal']}{path}", timeout=10) as response:
-            return str(response.read().decode())
+        try:
+            with _WITHOUT_PROXY.open(f"http://{self.addresses[bureau]['internal']}{path}", timeout=10) as response:
+                return str(response.read().decode())
+        except urllib.error.HTTPError as error:
+            # It owns the open response.
+            error.close()
+            raise
 
     def muniment(
         self, context: str, *arguments: str | Path, stdin: str = "", code: int | None = 0, programs: Path | None = None

@@ -205,6 +205,7 @@ class Behaviour:
             try:
                 urllib.request.build_opener(*handlers).open(url, timeout=PATIENCE_S).close()
             except urllib.error.HTTPError as error:
+                error.close()
                 self.assertEqual(error.code, 503)
                 self.undecided += 1
                 return False
