@@ -24,7 +24,7 @@ class MariaDb:
         return f"{user}:{self.password}@tcp(127.0.0.1:{self.port})/{database}"
 
     def jdbc_url(self, database: str, user: str) -> str:
-        return f"jdbc:mariadb://127.0.0.1:{self.port}/{database}?user={user}&password={self.password}"
+        return f"jdbc:mariadb://127.0.0.1:{self.port}/{database}?user={user}&password={self.password}&sslMode=disable"
 
     def login(self) -> list[str]:
         address = ["--host=127.0.0.1", f"--port={self.port}"]

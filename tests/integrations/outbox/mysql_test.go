@@ -96,8 +96,8 @@ func (m *mySQL) address(language, user string) string {
 	if language == "go" {
 		return mySQLSource(m.port, user)
 	}
-	return fmt.Sprintf("jdbc:mariadb://127.0.0.1:%s/app?user=%s&password=%s&allowPublicKeyRetrieval=true",
-		m.port, user, template.password)
+	return fmt.Sprintf("jdbc:mariadb://127.0.0.1:%s/app?user=%s&password=%s&%s",
+		m.port, user, template.password, "sslMode=disable&allowPublicKeyRetrieval=true")
 }
 
 func (m *mySQL) file(name string) string { return filepath.Join(m.dir, name) }

@@ -48,7 +48,8 @@ class Database:
             return self.server.url(self.name)
         if language == "go":
             return f"app:{self.server.password}@tcp({self.server.address})/{self.name}"
-        return f"jdbc:mariadb://{self.server.address}/{self.name}?user=app&password={self.server.password}"
+        login = f"user=app&password={self.server.password}"
+        return f"jdbc:mariadb://{self.server.address}/{self.name}?{login}&sslMode=disable"
 
     def dump(self) -> str:
         """SQL that puts the tables back as they are now."""
