@@ -47,7 +47,6 @@ pub(crate) mod trust;
 mod view;
 mod views;
 pub(crate) mod waiting;
-pub(crate) mod zone;
 
 use std::io::IsTerminal as _;
 use std::path::Path;

@@ -9,6 +9,7 @@
 mod bench;
 mod cli;
 mod commands;
+mod confirm;
 mod contexts;
 mod exit;
 mod failure;
@@ -21,7 +22,6 @@ mod progress_bar;
 mod proto_json;
 mod rows;
 mod secret;
-mod time_input;
 mod verify;
 
 use std::process::ExitCode;

@@ -37,6 +37,7 @@ mod source;
 mod spool;
 mod spooled;
 pub mod statement;
+pub mod time_input;
 mod withholding;
 pub mod words;
 

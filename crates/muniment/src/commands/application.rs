@@ -8,12 +8,12 @@ use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_sharing::Sharing;
 use muniment_sharing::application::{Application, ApplicationFilter, Request};
+use muniment_sharing::typed::{one_code, one_line};
 
-use super::follow_up::one_line;
 use super::sharing::terms::ChangeArguments;
-use super::sharing::{Lines, Mode, Starting, Writing, ensure_single, one_code, open, words};
+use super::sharing::{Lines, Mode, Starting, Writing, ensure_single, open, words};
 use crate::exit::Exit;
-use crate::time_input::{validity_end, validity_start};
+use muniment_reader::time_input::{validity_end, validity_start};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ApplicationCommand {

@@ -8,12 +8,13 @@ use muniment_client::{Client, LedgerRecord};
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_findings::reports::{ReviewOptions, Terms, each_grant};
 use muniment_findings_cache::Need;
-use muniment_io::{console, now, utc};
+use muniment_io::{console, now};
 use muniment_proto::v1::AuthorisationState;
 use muniment_reader::Proof;
-use muniment_reader::grant::{GrantState, PresentGrant};
+use muniment_reader::grant::{GrantState, PresentGrant, terms_at};
 use muniment_sharing::Sharing;
-use muniment_sharing::grant::{Grant, GrantFilter, Step};
+use muniment_sharing::grant::{Grant, GrantFilter, Step, terms_in};
+use muniment_sharing::sheet::grants::{COLUMNS, WITHHELD, listed};
 use muniment_state_machine::state::entities::Authorisation;
 use serde::Serialize;
 
@@ -25,9 +26,10 @@ use super::{sheet, view};
 use crate::cli::{Connection, RowsFormat};
 use crate::commands::stale;
 use crate::exit::Exit;
-use crate::time_input::review_time;
+use muniment_reader::time_input::review_time;
 
-const COLUMNS: &[&str] = &["leaf", "state", "grantor", "grantee", "data_sets", "from", "to"];
+/// How many of a list's columns a table shows.
+const TABLE_COLUMNS: usize = 7;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuthorisationCommand {
@@ -42,6 +44,8 @@ pub(crate) enum AuthorisationCommand {
     /// End a grant permanently.
     Revoke(write::StepArguments),
     /// List grants, with their current state and the terms in force where the caller may read them.
+    ///
+    /// The CSV form can be edited, and given to `muniment record import`.
     List(ListArguments),
     /// Review the grants: their terms, each side's rows and last use, and which are unused or expiring.
     ///
@@ -178,29 +182,37 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
     let from = LeafIndex(arguments.from);
     let now = now();
 
-    let mut list = LongList::new(arguments.output);
-    let mut add = |record: &LedgerRecord, found: Option<(&Authorisation, &PresentGrant)>| {
-        let (known, present) = found.unzip();
-        let state = present.map_or(GrantState::NotKnown, |present| present.state);
-        let terms = known.map(|known| Terms::at(known, now));
+    let is_table = arguments.output == RowsFormat::Table;
+    let columns = if is_table { &COLUMNS[..TABLE_COLUMNS] } else { COLUMNS };
 
-        let cells = || {
-            let mut cells = vec![record.leaf.to_string(), state.to_string()];
-            if let Some((known, terms)) = known.zip(terms.as_ref()) {
-                cells.extend([known.grantor.clone(), known.grantee.clone(), terms.data_sets.join(" ")]);
-                cells.extend(validity(terms, arguments.output));
-            } else {
-                cells.push("(withheld)".to_owned());
-                cells.resize(COLUMNS.len(), String::new());
-            }
-            cells
+    let mut list = LongList::new(arguments.output);
+    let mut add =
+        |record: &LedgerRecord, changes: &[LedgerRecord], found: Option<(&Authorisation, &PresentGrant)>| {
+            let (known, present) = found.unzip();
+            let state = present.map_or(GrantState::NotKnown, |present| present.state);
+            let terms = known.map(|known| Terms::at(known, now));
+
+            let cells = || {
+                let version = known.map(|known| terms_at(known, now).leaf);
+                let stating = changes.iter().chain([record]).find(|found| Some(found.leaf) == version);
+
+                let mut cells = match stating.and_then(terms_in) {
+                    Some(stated) => listed(record.leaf, state, stated),
+                    None => vec![record.leaf.to_string(), state.to_string(), WITHHELD.to_owned()],
+                };
+                if let Some(terms) = terms.as_ref().filter(|_| is_table) {
+                    cells.truncate(TABLE_COLUMNS - 2);
+                    cells.extend(local_days(terms));
+                }
+                cells.resize(columns.len(), String::new());
+                cells
+            };
+            let json = || {
+                let present = present.map_or(StateJson::Withheld { state }, StateJson::Known);
+                anyhow::Ok(ListedJson { record: view::json(record)?, present, terms: terms.as_ref() })
+            };
+            list.push((), cells, json)
         };
-        let json = || {
-            let present = present.map_or(StateJson::Withheld { state }, StateJson::Known);
-            anyhow::Ok(ListedJson { record: view::json(record)?, present, terms: terms.as_ref() })
-        };
-        list.push((), cells, json)
-    };
 
     if arguments.given || arguments.held {
         let sharing = super::sharing::open(client, false).await?;
@@ -214,7 +226,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
         };
 
         let add = |grant: &Grant, present: &PresentGrant| {
-            add(&grant.dossier.first, Some((&grant.authorisation, present)))
+            add(&grant.dossier.first, &grant.dossier.later, Some((&grant.authorisation, present)))
         };
         sharing.each_present_grant(filter, add).await?;
         sharing.caveat().map_or(Ok(()), console::note)?;
@@ -223,19 +235,12 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
         each_grant(stale::ledger(client, Proof::List), from, limit, now, add).await?;
     }
 
-    list.print_unmarked(COLUMNS)?;
+    list.print(columns)?;
     Ok(Exit::Ok)
 }
 
-/// People read local days. CSV has exact times in UTC.
-fn validity(terms: &Terms, format: RowsFormat) -> [String; 2] {
-    if format == RowsFormat::Table {
-        return [
-            words::start(terms.valid_from_ms),
-            terms.valid_to_ms.map_or_else(|| view::end(0), words::end),
-        ];
-    }
-    [utc(UnixMillis(terms.valid_from_ms)), view::end(terms.valid_to_ms.unwrap_or(0))]
+fn local_days(terms: &Terms) -> [String; 2] {
+    [words::start(terms.valid_from_ms), terms.valid_to_ms.map_or_else(|| view::end(0), words::end)]
 }
 
 async fn review(

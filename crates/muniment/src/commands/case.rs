@@ -21,7 +21,7 @@ use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::{print_leaf, print_one};
-use crate::time_input::deadline;
+use muniment_reader::time_input::deadline;
 
 const OUTCOMES: [v1::Result; 3] = [v1::Result::Upheld, v1::Result::PartlyUpheld, v1::Result::Dismissed];
 
@@ -89,7 +89,7 @@ pub(crate) struct OpenArguments {
     #[arg(long, value_name = "TIME", value_parser = deadline)]
     answer_by: UnixMillis,
     /// The reasons. They are permanent: name no person.
-    #[arg(long, value_name = "TEXT", value_parser = follow_up::one_line)]
+    #[arg(long, value_name = "TEXT", value_parser = muniment_sharing::typed::one_line)]
     ground: String,
     /// Keep it from the accused. It is then never overdue, and its closing changes no finding.
     #[arg(long)]
@@ -108,7 +108,7 @@ pub(crate) struct CloseArguments {
     #[arg(long, value_parser = one_of(&OUTCOMES, |outcome| ["", "upheld", "partly-upheld", "dismissed"][outcome as usize]))]
     outcome: v1::Result,
     /// The reasons. They are permanent: name no person.
-    #[arg(long, value_parser = follow_up::one_line)]
+    #[arg(long, value_parser = muniment_sharing::typed::one_line)]
     text: String,
     /// To uphold a case about corrected records: the last correction that you have read.
     #[arg(long, value_name = "LEAF")]

@@ -6,7 +6,8 @@ use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_io::console;
 use muniment_sharing::Event;
-use muniment_sharing::catalogue::{Entry, Search};
+use muniment_sharing::catalogue::{Entry, Search, share_class_name};
+use muniment_sharing::sheet::catalogue::{COLUMNS, listed};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -18,6 +19,9 @@ use crate::options::OutputFormat;
 use crate::proto_json;
 use crate::rows::{print_one, row_limit};
 
+/// How many of a list's columns a table shows.
+const TABLE_COLUMNS: usize = 5;
+
 #[derive(Debug, Subcommand)]
 pub(crate) enum CatalogueCommand {
     /// Publish the description of a data set. Every bureau can read it, unless it is confidential.
@@ -27,6 +31,8 @@ pub(crate) enum CatalogueCommand {
     /// Withdraw a data set permanently. Every further use is flagged, even under a grant.
     Withdraw(write::WithdrawArguments),
     /// List or search the data sets of all bureaus.
+    ///
+    /// The CSV form can be edited, and given to `muniment record import`.
     List(ListArguments),
     /// Show an entry as it is now, and then its history.
     Show(ShowArguments),
@@ -78,13 +84,17 @@ async fn list(client: &Client, arguments: ListArguments) -> anyhow::Result<Exit>
 
     let limit = row_limit(arguments.limit, arguments.output);
 
-    let columns = ["data_set", "provider", "state", "sharing", "title"];
+    let width = if arguments.output == RowsFormat::Table { TABLE_COLUMNS } else { COLUMNS.len() };
     let cells = |entry: &Entry| {
+        if arguments.output == RowsFormat::Csv {
+            return listed(&sharing, &entry.current, entry.state());
+        }
+
         vec![
             entry.current.data_set.clone(),
             sharing.label(&entry.current.provider),
             entry.state().name().to_owned(),
-            words::share_class(entry.current.share_class()).to_owned(),
+            share_class_name(entry.current.share_class()).to_owned(),
             entry.current.title.clone(),
         ]
     };
@@ -96,12 +106,12 @@ async fn list(client: &Client, arguments: ListArguments) -> anyhow::Result<Exit>
         if count > limit { Ok(()) } else { list.push((), || cells(&entry), || to_json(&entry)) }
     };
     sharing.each_entry(search, limit.saturating_add(1), add).await?;
-    print_list(&sharing, &columns, &list)?;
+    print_list(&sharing, &COLUMNS[..width], &list)?;
 
     if count > limit {
         console::note(format_args!("more than {limit} entries match: add a word, or raise --limit"))?;
     }
-    if !sharing.is_catalogue_common().await? {
+    if !sharing.is_catalogue_common() {
         console::note("until rules version 5 is adopted, an ordinary bureau sees only its own entries")?;
     }
     Ok(Exit::Ok)

@@ -23,7 +23,7 @@ use self::watch::WatchArguments;
 use super::period::between;
 use crate::cli::Connection;
 use crate::exit::Exit;
-use crate::time_input::{first_time, last_time};
+use muniment_reader::time_input::{first_time, last_time};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum FindingCommand {

@@ -19,12 +19,6 @@ pub(super) fn own_bureau(client: &Client) -> Result<BureauNumber, UsageError> {
     })
 }
 
-/// Parses a text for a record, which cannot have line breaks.
-pub(super) fn one_line(text: &str) -> Result<String, String> {
-    let line = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    Some(line).filter(|line| !line.is_empty()).ok_or_else(|| "it is empty".to_owned())
-}
-
 /// Completes a record, and checks it. `text` is what was typed for `option`.
 pub(super) fn prepare(client: &Client, record: Record, option: &str, text: &str) -> anyhow::Result<Prepared> {
     // Replies and cases share their field with some fixed words.

@@ -3,7 +3,6 @@
 
 use std::cell::RefCell;
 
-use muniment_io::console;
 use muniment_reader::Spool;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
@@ -12,7 +11,6 @@ use serde_json::{Value, to_value};
 use super::listing::print_json;
 use super::sheet;
 use crate::cli::RowsFormat;
-use crate::rows::csv_line;
 
 /// Rows are printed in the order of their keys, and otherwise as they were added.
 pub(super) struct LongList<K = ()> {
@@ -43,16 +41,6 @@ impl<K: Ord + Sync> LongList<K> {
         }
 
         sheet::print_each(columns, |visit| self.each_row(visit), self.format)
-    }
-
-    /// As [`Self::print`], but CSV has no byte order mark.
-    pub(super) fn print_unmarked(&self, columns: &[&'static str]) -> anyhow::Result<()> {
-        if self.format != RowsFormat::Csv {
-            return self.print(columns);
-        }
-
-        console::result(csv_line(columns))?;
-        self.each_row(&mut |cells| Ok(console::result(csv_line(&cells))?))
     }
 
     fn each_row(&self, visit: &mut dyn FnMut(Vec<String>) -> anyhow::Result<()>) -> anyhow::Result<()> {

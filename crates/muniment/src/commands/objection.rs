@@ -4,11 +4,11 @@ use clap::{Args, Subcommand, ValueEnum};
 use muniment_client::Client;
 use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, UnixMillis, v1};
+use muniment_sharing::typed::one_line;
 
-use super::follow_up::one_line;
 use super::sharing::{Lines, Starting, Writing, open, words};
 use crate::exit::Exit;
-use crate::time_input::validity_end;
+use muniment_reader::time_input::validity_end;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ObjectionCommand {

@@ -9,7 +9,7 @@ use muniment_io::UsageError;
 use muniment_proto::v1::RecordFilter;
 pub(super) use muniment_reader::words::local;
 
-use crate::time_input::{first_time, last_time};
+use muniment_reader::time_input::{first_time, last_time};
 
 /// How far a record's time may be ahead of the ledger's without a flag: twice what any rules version allows.
 const FUTURE_MARGIN_MS: u64 = 10 * 60 * 1000;

@@ -28,7 +28,7 @@ use super::{period, stale};
 use crate::cli::RowsFormat;
 use crate::exit::Exit;
 use crate::failure::is_not_permitted;
-use crate::time_input::{first_time, last_time};
+use muniment_reader::time_input::{first_time, last_time};
 
 /// How many leaves a note names.
 const NAMED_MAX: usize = 20;

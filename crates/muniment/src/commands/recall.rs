@@ -12,12 +12,12 @@ use muniment_io::draft::write_new;
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::Grant;
 use muniment_sharing::recall::certificate_digest;
+use muniment_sharing::typed::one_line;
 
 use super::authorisation::Which;
-use super::follow_up::one_line;
 use super::sharing::{Lines, Writing, open, words};
 use crate::exit::Exit;
-use crate::time_input::validity_end;
+use muniment_reader::time_input::validity_end;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecallCommand {

@@ -165,14 +165,21 @@ pub(crate) struct ExplainArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct ImportArguments {
-    /// Files to import, plain or gzip, or - for stdin.
+    /// Files to import, plain or gzip, or - for stdin. A catalogue, grants and licences may also be .xlsx.
     #[arg(value_name = "FILE", required = true, value_parser = PathBufValueParser::new().map(log_file))]
     files: Vec<PathBuf>,
     /// How rows become records: a mapping file, or the name of a built-in mapping, such as nginx.
     ///
-    /// `muniment mapping show --help` lists the names.
+    /// `muniment mapping show --help` lists the names. The CSV form of `muniment catalogue list` and
+    /// `muniment authorisation list` needs none.
     #[arg(long, value_name = "MAPPING")]
-    mapping: PathBuf,
+    mapping: Option<PathBuf>,
+    /// Write the plan for a catalogue or grants without being asked. Required without a terminal.
+    #[arg(long)]
+    yes: bool,
+    /// In a catalogue or grants, accept a full SCHEME:VALUE that is on no party list.
+    #[arg(long)]
+    unlisted: bool,
     /// Leaf index for a citation that the mapping names. May be repeated.
     #[arg(long = "cite", value_name = "NAME=LEAF", value_parser = citation)]
     citations: Vec<(String, LeafIndex)>,
@@ -190,7 +197,7 @@ pub(crate) struct ImportArguments {
     ///
     /// Suspensions that a row lacks then end at this time, and other holders take over. Older exports are refused
     /// from now on.
-    #[arg(long, value_name = "TIME", value_parser = crate::time_input::exact_time)]
+    #[arg(long, value_name = "TIME", value_parser = muniment_reader::time_input::exact_time)]
     exported: Option<muniment_core::UnixMillis>,
     /// Stop at the first bad or refused row. By default, such rows are reported and skipped.
     #[arg(long)]
@@ -216,7 +223,7 @@ pub(crate) struct ImportArguments {
     #[arg(long)]
     new_key: bool,
     /// Print the first records and report bad rows. It writes nothing. For a licence registry, it also says
-    /// how many licences would be revoked.
+    /// how many licences would be revoked. For a catalogue or grants, it prints the plan.
     #[arg(long, conflicts_with = "rejects")]
     dry_run: bool,
     /// Output format.

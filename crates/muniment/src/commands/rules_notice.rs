@@ -1,13 +1,12 @@
 //! What an administrator must know before voting for a rules version.
 
-use std::io::{self, IsTerminal as _};
-
-use anyhow::bail;
 use clap::Args;
 use muniment_core::RulesVersion;
 use muniment_core::v1::record::Body;
-use muniment_io::{UsageError, console};
+use muniment_io::console;
 use muniment_state_machine::has_common_catalogue;
+
+use crate::confirm::confirm;
 
 const COMMON_CATALOGUE: &str = "from rules version 5, every bureau can read all catalogue entries that are not \
     confidential, including earlier and withdrawn ones. This cannot be undone. `muniment catalogue list --all` \
@@ -37,23 +36,6 @@ impl Consent {
     /// Prints a notice. Fails unless the option or a person at a terminal agrees to go on.
     pub(super) fn obtain(&self, notice: &str) -> anyhow::Result<()> {
         console::note(format_args!("notice: {notice}"))?;
-        if self.yes {
-            return Ok(());
-        }
-
-        let can_ask = io::stdin().is_terminal() && io::stderr().is_terminal();
-        if !can_ask {
-            let refusal =
-                "nothing was submitted: there is no terminal on which to ask. To approve, add --yes";
-            bail!(UsageError(refusal.to_owned()));
-        }
-
-        console::note("Go on? [y/N]")?;
-        let mut answer = String::new();
-        io::stdin().read_line(&mut answer)?;
-
-        let agrees = matches!(answer.trim().to_lowercase().as_str(), "y" | "yes");
-        anyhow::ensure!(agrees, "nothing was submitted: to approve, run it again and answer y");
-        Ok(())
+        confirm(self.yes)
     }
 }

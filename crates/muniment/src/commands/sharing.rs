@@ -215,14 +215,6 @@ pub(super) fn ensure_single(noun: &str, leaf: LeafIndex, data_sets: &[String]) -
     )))
 }
 
-/// Parses a code such as a purpose. A list in one value would become one code that nothing ever matches.
-pub(super) fn one_code(text: &str) -> Result<String, String> {
-    if text.contains([',', '，', '、', ';', '；']) {
-        return Err("give one value, and repeat the option for each further one".to_owned());
-    }
-    super::follow_up::one_line(text)
-}
-
 /// Reads a pair of flags such as `--onward` and `--no-onward`.
 pub(super) fn either_flag(yes: bool, no: bool) -> Option<bool> {
     (yes || no).then_some(yes)

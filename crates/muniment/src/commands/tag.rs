@@ -17,7 +17,7 @@ use muniment_io::{UsageError, console, now};
 use self::input::Input;
 use super::follow_up::own_bureau;
 use crate::exit::Exit;
-use crate::time_input::first_time;
+use muniment_reader::time_input::first_time;
 
 #[derive(Debug, Args)]
 #[command(subcommand_negates_reqs = true)]

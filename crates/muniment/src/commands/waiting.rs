@@ -21,11 +21,11 @@ use muniment_sharing::{Shares, Sharing};
 use self::row::{Layout, Row};
 use super::long_list::LongList;
 use super::sharing::{open, print_list};
+use super::stale;
 use super::store::{Reading, StoreArguments};
-use super::{stale, zone};
 use crate::cli::{Connection, RowsFormat};
 use crate::exit::Exit;
-use crate::time_input::{first_time, last_time};
+use muniment_reader::time_input::{check_zone, first_time, last_time};
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("supervised").args(["bureau", "all"])))]
@@ -168,7 +168,7 @@ async fn supervise(
 }
 
 pub(super) async fn open_in_known_zone(client: &Client) -> anyhow::Result<Sharing<'_>> {
-    if zone::check_known().is_err() {
+    if check_zone().is_err() {
         let zone = std::env::var("TZ").unwrap_or_default();
         let problem =
             format!("cannot count days: TZ={zone} is not a known time zone; correct it (TZ=Asia/Shanghai)");

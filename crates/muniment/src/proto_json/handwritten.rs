@@ -6,7 +6,7 @@ use std::fmt;
 use serde::de::{Deserialize, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 use serde_json::Value;
 
-use crate::time_input::exact_time;
+use muniment_reader::time_input::exact_time;
 
 /// Returns `text` with every time in milliseconds, or unchanged if no time changes, so that later errors have
 /// the right position. Fails if a key is duplicated, or a time is missing or in another unit.

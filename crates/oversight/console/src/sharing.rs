@@ -95,7 +95,7 @@ async fn catalogue(State(api): Shared, body: Bytes) -> Result<Response, Failure>
     };
     sharing.each_entry::<Failure>(search, ENTRIES_MAX + 1, add).await?;
 
-    let is_common = sharing.is_catalogue_common().await?;
+    let is_common = sharing.is_catalogue_common();
     respond_sorted(&CatalogueJson {
         entries: entries.iter().take(ENTRIES_MAX).map(EntryJson::of).collect(),
         has_more: entries.len() > ENTRIES_MAX,

@@ -29,6 +29,9 @@ pub enum ImportError {
     /// A lookup failed.
     #[error("{0}")]
     Query(#[from] QueryError),
+    /// The entries or grants to compare a sheet with cannot be read, or have changed since.
+    #[error("{0}")]
+    Sharing(#[from] muniment_sharing::Error),
     /// The state directory, the rejects file or the observer failed.
     #[error("{0}")]
     Io(#[from] io::Error),
@@ -46,6 +49,7 @@ impl ImportError {
             Self::File(error) if error.is_unusable() => Class::Malformed,
             Self::Call(source) | Self::Stopped { source, .. } => source.class(),
             Self::Query(error) => error.class(),
+            Self::Sharing(error) => error.class(),
             Self::File(_) | Self::Io(_) | Self::Unexpected(_) => Class::Other,
         }
     }

@@ -58,10 +58,6 @@ impl ImportKey {
 
     fn content(&self, record: &mut Record) -> Name {
         record.stream = None;
-        if event::is_registered(record) {
-            let body = Record { body: record.body.clone(), ..Record::default() };
-            return self.name(b"event", &body.encode_to_vec());
-        }
         if let Some(exchange) = event::exchange(record).filter(|exchange| exchange.starts_with(GENERATED)) {
             exchange.truncate(GENERATED.len());
         }

@@ -39,9 +39,9 @@
 //! The ledger itself thus remembers where each row came from. The local file `import.cache` only saves
 //! reading the bureau's records again, and can always be rebuilt.
 //!
-//! Licences take a separate path, which `licences.rs` explains. Each path keeps a table on disk, with a
-//! cursor at the last leaf that it has read (`cache.rs`). If an import is killed, an undo log restores the
-//! table's last complete state.
+//! Licences, catalogue entries and grants take a separate path, which `register.rs` explains. Logs and licences
+//! each keep a table on disk, with a cursor at the last leaf that it has read (`cache.rs`). If an import is
+//! killed, an undo log restores the table's last complete state.
 //!
 //! ## Streams and small imports
 //!
@@ -78,11 +78,12 @@ mod problems;
 mod quotas;
 mod reader;
 mod recognise;
+mod register;
 mod run;
 mod same_rows;
 mod server_name;
+mod sheets;
 mod spool;
-mod taken_over;
 mod tally;
 mod tip;
 mod undo;
@@ -107,6 +108,7 @@ pub use self::problems::check_rejects;
 pub use self::quotas::Quotas;
 pub use self::reader::{Counts, no_rows_message};
 pub use self::run::run;
+pub use self::sheets::Sheet;
 
 /// What to import, and how.
 pub struct Job {
@@ -165,7 +167,7 @@ pub enum Progress {
         /// Rows read.
         rows: u64,
     },
-    /// It has read all of a licence registry, and writes what the ledger lacks.
+    /// It has read all of a register, and writes what the ledger lacks.
     Writing {
         /// Rows that are done.
         rows: u64,
@@ -183,9 +185,9 @@ pub struct Report {
     pub counts: Counts,
     /// Rows that were written.
     pub appended: u64,
-    /// Records that were written for licences. A row can give several.
-    pub licence_records: u64,
-    /// Rows that contradict what the ledger has about their licence.
+    /// Records that were written for a register. A row can give several.
+    pub records: u64,
+    /// Rows that contradict what the ledger has about their licence, entry or grant.
     pub conflicts: u64,
     /// Rows of a licence that has a newer row in the same export.
     pub superseded: u64,

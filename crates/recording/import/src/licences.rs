@@ -1,7 +1,6 @@
 //! The import of a licence registry.
 //!
-//! A licence has an identity of its own, its issuer and number, so files, positions and streams play no part.
-//! Its terms and joint holders can be in rows anywhere in the export, so all rows are read before any is written.
+//! A licence's key is its issuer and number. Its terms and joint holders can be in rows anywhere in the export.
 //!
 //! Each run adds the bureau's new licence records to a table on disk, and compares each licence's rows with that.
 //! The table has only what the ledger listed, so a run that was interrupted is simply started again.
@@ -14,17 +13,19 @@ mod fact;
 mod issuers;
 mod known;
 mod listing;
+mod lookalike;
 mod nameless;
 mod plan;
 mod preview;
 mod reader;
 mod recorded;
 mod row;
-mod writer;
 
+use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Arc;
 
+use futures::stream;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_proto::header::Freshness;
@@ -33,17 +34,19 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc;
 
 use self::compare::Basis;
+use self::conflict::Conflict;
 use self::export::Export;
 use self::export_time::ExportTime;
 use self::issuers::Issuers;
 use self::known::Registry;
+use self::plan::unrecorded_summary;
 pub use self::preview::{LicenceForecast, LicencePreview};
 use self::reader::Reader;
-use self::writer::{Writer, plan_batches};
 use crate::error::During as _;
 use crate::input_file::InputFile;
 use crate::key::ImportKey;
 use crate::problems::Problems;
+use crate::register::{Batches, Plan, Writer};
 use crate::{Counts, ImportError, Job, Observer, Progress, Report, on_thread};
 
 const UNREAD_ROWS: &str = "the unread rows may have newer terms or further holders of these licences";
@@ -79,7 +82,7 @@ pub(crate) async fn run(
     let (export, counts) = on_thread("the row reader", move || reader.read(&files)).await?;
     let is_whole = export.is_whole;
 
-    let (batches, planned) = mpsc::channel(1);
+    let (batches, mut planned) = mpsc::channel(1);
     let planning = on_thread("the comparison", move || plan_batches(export, &basis, &batches));
 
     let writer = Writer {
@@ -91,14 +94,17 @@ pub(crate) async fn run(
         last_accepted: UnixMillis(0),
     };
     let progress = |rows| observer.progress(Progress::Writing { rows, total: counts.rows });
+    let planned = stream::poll_fn(move |context| planned.poll_recv(context));
     let (report, last_accepted) = writer.write(planned, progress).await?;
-    planning.await?;
+    if let Some(summary) = unrecorded_summary(planning.await?) {
+        observer.note(&summary)?;
+    }
 
     // Otherwise the rejects file stays unchanged, because it may be the input.
     if is_whole {
         problems.lock().finish(true)?;
     } else {
-        let exception = if report.licence_records > 0 { " but those suspensions" } else { "" };
+        let exception = if report.records > 0 { " but those suspensions" } else { "" };
         observer.note(&format!("nothing was written{exception}, because {UNREAD_ROWS}"))?;
     }
 
@@ -114,4 +120,28 @@ pub(crate) async fn run(
         bad_files: problems.files,
         ..report
     })
+}
+
+/// Compares each licence with the ledger, and sends the plans to the [`Writer`] until that stops. Returns the number of
+/// terms that are not wholly recorded.
+fn plan_batches(
+    export: Export,
+    basis: &Basis,
+    writer: &mpsc::Sender<Vec<Plan<Conflict>>>,
+) -> Result<usize, ImportError> {
+    let mut batches = Batches::new();
+    let mut unrecorded = 0;
+
+    export.each(|group| {
+        let plan = basis.plan(group)?;
+        unrecorded += plan.unrecorded.len();
+
+        let has_stopped =
+            batches.add(vec![plan.into()]).is_some_and(|full| writer.blocking_send(full).is_err());
+        Ok(if has_stopped { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+    })?;
+
+    // A writer that has stopped reports the reason itself.
+    drop(writer.blocking_send(batches.finish()));
+    Ok(unrecorded)
 }

@@ -8,7 +8,7 @@
 //! ledger has their shared rows from the other file. Whether those are the same accesses is as ambiguous as
 //! for any equal rows of two files ([`crate::neighbours`]).
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::path::Path;
 
@@ -33,8 +33,6 @@ const FIRST_ROWS: usize = 256;
 /// Recognises rows from the ledger's records and from those that this import added.
 pub(crate) struct Recogniser {
     pub(crate) history: History,
-    /// The catalogue entries and authorisations that other bureaus recorded in this bureau's names.
-    taken_over: HashSet<Name>,
     /// For each event without an ID: how often the ledger has it so far, the number of the last file that had
     /// it, and how often that file had it.
     met: Tally<3>,
@@ -119,16 +117,9 @@ pub(crate) struct ReadBack {
 }
 
 impl Recogniser {
-    pub(crate) fn new(
-        history: History,
-        taken_over: HashSet<Name>,
-        key: ImportKey,
-        job: &Job,
-        dir: &Path,
-    ) -> io::Result<Self> {
+    pub(crate) fn new(history: History, key: ImportKey, job: &Job, dir: &Path) -> io::Result<Self> {
         Ok(Self {
             history,
-            taken_over,
             met: Tally::temporary(dir)?,
             written: Tally::temporary(dir)?,
             firsts: Tally::temporary(dir)?,
@@ -235,7 +226,7 @@ impl Recogniser {
         let has_id = event::has_id(&mut record);
         self.has_ids |= has_id;
 
-        let mut is_known_by_id = has_id && (self.has(&event)? || self.taken_over.contains(&event));
+        let mut is_known_by_id = has_id && self.has(&event)?;
         if is_known_by_id {
             self.stands_for(&event, &event, false)?;
         }
@@ -313,7 +304,7 @@ impl Recogniser {
     /// release, mapping or rules version must have written `former`; with `is_variant`, this mapping may have
     /// too. It matches only the first such row, because rows that differ now are different accesses.
     fn stands_for(&mut self, former: &Name, event: &Name, is_variant: bool) -> io::Result<bool> {
-        let is_present = self.history.get(former)? != [0] || self.taken_over.contains(former);
+        let is_present = self.history.get(former)? != [0];
         if !is_present || !is_variant && self.history.get(&written(self.reading, former))? != [0] {
             return Ok(false);
         }

@@ -19,8 +19,7 @@ use crate::recognise::{ReadBack, Recogniser};
 use crate::spool::Spool;
 use crate::wanted::Wanted;
 use crate::{
-    ImportError, ImportLock, Job, Observer, Owners, Progress, Quotas, Report, licences, on_thread,
-    state_dir_of, taken_over,
+    ImportError, ImportLock, Job, Observer, Progress, Quotas, Report, licences, on_thread, state_dir_of,
 };
 
 const READ_AHEAD_BATCHES: usize = 4;
@@ -38,17 +37,12 @@ struct Written {
     last_leaf: Option<u64>,
 }
 
-/// Imports files one after another. The client needs a state directory. To accept a new key, call
+/// Imports logs or a licence registry. For a catalogue or grants, use [`crate::Sheet`]. The client needs a state directory. To accept a new key, call
 /// [`crate::open_key`] first.
 ///
 /// # Errors
 /// What ended the import early. Running the same import again is safe.
-pub async fn run(
-    client: &Client,
-    job: Job,
-    owners: &Owners,
-    observer: Arc<dyn Observer>,
-) -> Result<Report, ImportError> {
+pub async fn run(client: &Client, job: Job, observer: Arc<dyn Observer>) -> Result<Report, ImportError> {
     let dir = state_dir_of(client)?;
     let files: Vec<InputFile> = job.files.iter().map(|file| InputFile::new(file)).collect();
     let wanted = Wanted::of_files(&job, &files);
@@ -66,7 +60,6 @@ pub async fn run(
 
     let history =
         Box::pin(History::open(client, &job, (key.clone(), dir), wanted, Arc::clone(&observer))).await?;
-    let taken_over = taken_over::read(client, &job, owners, &key).await?;
 
     let making = || format!("create files in {}", dir.display());
     let problems = Problems::new(Arc::clone(&observer), job.rejects.clone(), dir).during(making)?;
@@ -77,7 +70,7 @@ pub async fn run(
     let (sent, sent_rows) = std::sync::mpsc::channel();
     let reader = Reader {
         client: client.clone(),
-        recogniser: Recogniser::new(history, taken_over, key, &job, dir).during(making)?,
+        recogniser: Recogniser::new(history, key, &job, dir).during(making)?,
         job,
         held: Vec::new(),
         observer: Arc::clone(&observer),

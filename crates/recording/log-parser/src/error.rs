@@ -398,12 +398,15 @@ pub enum RowFault {
         /// The minutes by which it is ahead of the importer's clock.
         minutes: u64,
     },
+    /// A grant's quota is 0, which a record would take for no limit.
+    #[error("a quota of 0; leave it empty for no limit, or suspend the grant to allow nothing")]
+    ZeroQuota,
     /// A value that the mapping's table does not list.
     #[error("a value that is not in the mapping's `values` table")]
     NotListed,
-    /// A column of a mapping for licences is not in the header.
+    /// A column of a register's mapping is not in the header.
     #[error("has no column `{name}`; check the name and `encoding`, or remove the column from the mapping")]
-    MissingLicenceColumn {
+    MissingRegisterColumn {
         /// The column's name in the mapping.
         name: String,
     },

@@ -3,6 +3,7 @@
 //! If a log has exchange IDs, two equal rows are one event. Otherwise each row is a separate event and needs
 //! a unique ID, which the importer generates with a reserved prefix.
 
+use muniment_core::cells;
 use muniment_core::v1::{AccessExecuted, Leaf, LicenceUsed, Record, record::Body};
 
 /// The prefix of an exchange ID that the importer generated.
@@ -18,12 +19,6 @@ pub fn exchange(record: &mut Record) -> Option<&mut String> {
         Some(Body::DataDelivered(delivery)) => Some(&mut delivery.exchange),
         _ => None,
     }
-}
-
-/// Whether a record is a catalogue entry or an authorisation. Its body alone identifies such a record.
-#[must_use]
-pub const fn is_registered(record: &Record) -> bool {
-    matches!(record.body, Some(Body::CataloguePublished(_) | Body::AuthorisationGranted(_)))
 }
 
 /// The field in which a record cites an authorisation; `None` for kinds without.
@@ -58,10 +53,10 @@ pub fn without_tags(record: &Record) -> Option<Record> {
     Some(Record { body: Some(body), ..record.clone() })
 }
 
-/// Whether equal records are one event: the record has an exchange ID from its log, or [`is_registered`].
+/// Whether equal records are one event: the record has an exchange ID from its log.
 #[must_use]
 pub fn has_id(record: &mut Record) -> bool {
-    is_registered(record) || exchange(record).is_some_and(|exchange| !exchange.starts_with(GENERATED))
+    exchange(record).is_some_and(|exchange| !exchange.starts_with(GENERATED))
 }
 
 /// Returns the log's ID if it has one of the importer's prefixes, and so may imitate a generated ID.
@@ -82,7 +77,7 @@ pub(crate) fn mark_missing_id(record: &mut Record) {
         means_absent(id)
             || means_absent(last)
             || is_rounded(last)
-            || SPREADSHEET_ERRORS.iter().any(|error| id.ends_with(error))
+            || cells::ERRORS.iter().any(|error| id.ends_with(error))
             || is_placeholder(last)
             || id.chars().all(|c| c == '0' || !c.is_alphanumeric())
             || last.len() >= ZEROS_MIN && last.chars().all(|c| matches!(c, '0' | '-'))
@@ -121,11 +116,6 @@ pub(crate) fn is_rounded(id: &str) -> bool {
     let exponent = digits.and_then(|digits| digits.parse::<usize>().ok());
     whole.len() == 1 && is_number(whole) && is_number(fraction) && exponent > Some(fraction.len())
 }
-
-pub(crate) const SPREADSHEET_ERRORS: &[&str] = &[
-    "#REF!", "#NAME?", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!", "#N/A", "#SPILL!", "#ERROR!", "#NV",
-    "#WERT!", "#BEZUG!", "#CALC!",
-];
 
 /// Placeholders for a missing ID. Databases export `\N`.
 const NO_ID: &[&str] = &[

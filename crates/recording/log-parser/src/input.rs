@@ -17,6 +17,7 @@ use crate::mapping::Mapping;
 use crate::objects::column;
 use crate::quotes::has_escaped_quote;
 use crate::texts::{Holes, take_marks_off};
+use crate::workbook;
 
 /// First bytes of files that are packed in other ways, and what to do with them.
 const PACKED: [(&[u8], &str); 6] = [
@@ -189,6 +190,16 @@ fn surveyed(
     let garbled = if may_be_garbled && !mapping.encoding_is_certain { Some(open(preview()?)?) } else { None };
 
     Ok((open(text)?, garbled))
+}
+
+/// Opens a workbook as CSV. `None` if the file is none.
+pub(crate) fn open_workbook(path: &Path) -> io::Result<Option<Opened>> {
+    // Opening a pipe twice could lose its start.
+    let file = path.is_file().then(|| File::open(path)).transpose()?;
+    let Some(file) = file.filter(workbook::is_workbook) else { return Ok(None) };
+
+    let text = Box::new(Cursor::new(workbook::to_csv(&file)?));
+    Opened::new(text, None, FileLayout::default()).map(Some)
 }
 
 /// Opens a text that is in memory. It is a container's log only if the mapping says so, because a guess would

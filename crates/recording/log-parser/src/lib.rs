@@ -1,9 +1,9 @@
 //! Turns the rows of other systems' logs into records, through a mapping file.
 //!
 //! Owns: the mapping language (`mappings/*.toml`), the built-in mappings, and the readers of CSV, JSON and
-//! text logs (plain or gzip, in any encoding).
+//! text logs (plain or gzip, in any encoding) and of workbooks.
 //!
-//! Guarantees: a file is streamed with bounded memory; each row becomes one record or one typed error that
+//! Guarantees: a log is streamed with bounded memory; each row becomes one record or one typed error that
 //! names the file, line and field; a bad row affects no other row; equal input gives equal records.
 //!
 //! A file's encoding is that of its byte order mark, else the mapping's, else UTF-8. It is never guessed.
@@ -38,6 +38,7 @@ mod suffix;
 mod table;
 mod target;
 mod texts;
+mod workbook;
 
 pub use checked::{Checked, Decision};
 pub use envelope::rows_at;
@@ -47,3 +48,4 @@ pub use input::{KEPT, KEPT_AS_IS, KEPT_OF_CONTAINER, Writing};
 pub use mapping::{Mapping, MappingError, MappingFault};
 pub use rows::{EarlierTags, Former, Import, POSITION_PREFIX, Row, Rows};
 pub use table::Table;
+pub use target::Status;

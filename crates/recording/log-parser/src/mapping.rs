@@ -42,7 +42,7 @@ use crate::fields::{Fields, scalar_text, whole_part};
 use crate::quotes::Quotes;
 use crate::rows::Import;
 use crate::spelling;
-use crate::target::{EXCHANGE, Slot, TERMINAL, empty_body};
+use crate::target::{EXCHANGE, REASON, Slot, TERMINAL, empty_body};
 
 /// The default size limit of a row. It exceeds the request limits of web servers, so that a caller cannot
 /// evade the import with a long request.
@@ -280,8 +280,34 @@ impl Mapping {
 
     /// Whether its records are catalogue entries or authorisations.
     #[must_use]
-    pub const fn is_register(&self) -> bool {
+    pub const fn is_sheet(&self) -> bool {
         matches!(self.kind, Kind::CataloguePublished | Kind::AuthorisationGranted)
+    }
+
+    /// Whether its rows state what is so now, and not what has happened.
+    #[must_use]
+    pub const fn is_register(&self) -> bool {
+        self.is_sheet() || self.is_for_licences()
+    }
+
+    /// Whether it has a source for a field, such as `valid.to`.
+    #[must_use]
+    pub fn fills(&self, path: &str) -> bool {
+        self.rules.iter().any(|rule| rule.target.path == path)
+    }
+
+    /// Whether a register must have a column, given those that it has. In a sheet, another source's column will do.
+    pub(crate) fn needs_column(&self, name: &String, present: &[String]) -> bool {
+        let is_fed = |source: &Source| {
+            let columns = source.reads();
+            !columns.is_empty() && columns.iter().all(|column| present.contains(column))
+        };
+        let depends_on_it = |rule: &Rule| {
+            let reads_it = rule.sources.iter().any(|source| source.reads().contains(name));
+            reads_it && rule.target.path != REASON && !rule.sources.iter().any(is_fed)
+        };
+
+        self.is_for_licences() || self.is_sheet() && self.rules.iter().any(depends_on_it)
     }
 
     /// Whether this former mapping certainly gives a row the same values as `newer`, the next version, in the

@@ -32,8 +32,9 @@ use crate::grant::Held;
 use crate::input::{self, Kept, Opened, Writing};
 use crate::lines::without_end;
 use crate::mapping::{Fault, Format, Mapping};
-use crate::quotes::has_escaped_quote;
+use crate::quotes::{Quotes, has_escaped_quote};
 use crate::spelling::column_name;
+use crate::target::Status;
 use crate::texts::RowReader;
 
 /// The parameters of an import, besides the file and the mapping.
@@ -106,6 +107,10 @@ pub struct Row {
     pub end: Option<Box<Record>>,
     /// The holders of the licence that `record` issues. It has the tag of the first.
     pub holders: Vec<Person>,
+    /// What a register says about the state of the licence or the grant.
+    pub status: Option<Status>,
+    /// Why a grant is changed, suspended or revoked.
+    pub reason: String,
     /// The tags that the row's persons had before the year's tag key was replaced.
     pub earlier_tags: EarlierTags,
     /// The log's exchange ID, if the ledger refuses it or it starts like one of the importer's own, such as
@@ -164,6 +169,8 @@ pub struct Rows {
     zeroing: Zeroing,
     /// The first row whose licence number may have been formatted for display.
     formatted_licence: Option<Position>,
+    /// The first row whose reason was left out.
+    lost_reason: Option<Position>,
     /// Whether rows come with [`Row::formers`].
     has_formers: bool,
     /// The number of the current row, or 0 before the first.
@@ -184,7 +191,7 @@ pub struct Rows {
 }
 
 impl Rows {
-    /// Opens a file. Gzip is detected from its first bytes.
+    /// Opens a file. Gzip is detected from its first bytes, and so is a register's workbook.
     ///
     /// # Errors
     /// [`FileError::Open`], [`FileError::Citation`], [`FileError::Encoding`], and for CSV any error in the
@@ -195,6 +202,15 @@ impl Rows {
 
         let bytes_read = Arc::new(AtomicU64::new(0));
         let unreadable = |source| open_error(&file, source);
+        if mapping.is_register()
+            && mapping.reads_csv()
+            && let Some(opened) = input::open_workbook(path).map_err(unreadable)?
+        {
+            let mut mapping = mapping.clone();
+            mapping.quotes = Some(Quotes::Doubled);
+            return Self::new(&file, opened, Arc::new(mapping), Arc::new(import));
+        }
+
         let (mut opened, garbled) = input::open(path, mapping, &bytes_read).map_err(unreadable)?;
         // A text pattern may be meant to match lines of markup.
         if !matches!(mapping.format, Format::Text(_)) {
@@ -266,6 +282,7 @@ impl Rows {
             last_cell_bytes: 0,
             zeroing: Zeroing::NotFound,
             formatted_licence: None,
+            lost_reason: None,
             has_formers: true,
             number: 0,
             skipped: 0,
@@ -430,11 +447,16 @@ impl Rows {
             )
         });
 
+        let lost = self.lost_reason.map(|at| {
+            format!("reasons that the ledger would refuse, such as those with personal data, were left out, first on {at}")
+        });
+
         let warnings = self
             .header
             .warnings
             .iter()
             .chain(&formatted)
+            .chain(&lost)
             .map(String::as_str)
             .chain(is_empty.then_some("it has no rows"));
         warnings.map(|warning| format!("{}: warning: {warning}", self.file)).collect()
@@ -538,6 +560,9 @@ impl Rows {
                 reading.untagged.clone_from(&zeroed);
             }
             self.replaced_values += reading.replaced_values;
+            if reading.notes.has_lost_reason {
+                self.lost_reason.get_or_insert(self.texts.at);
+            }
         }
 
         self.further = readings.into_iter();
@@ -559,7 +584,7 @@ impl Iterator for Rows {
             let found = match self.texts.advance() {
                 Ok(Some(found)) => found,
                 // A log may be allocated ahead of its rows, but an export is written at once.
-                Ok(None) if self.mapping.is_for_licences() && self.holes() > 0 => {
+                Ok(None) if self.mapping.is_register() && self.holes() > 0 => {
                     return Some(Err(self.stop(|file, _| FileError::NulBytes { file })));
                 }
                 Ok(None) => break,

@@ -23,12 +23,14 @@ pub(crate) enum Slot {
     Tags(fn(&mut Record, Vec<Vec<u8>>)),
     /// The result of a gateway's check, which decides the record's time and citation.
     Check,
-    /// The first millisecond of a licence's validity, suspension or revocation.
+    /// The first millisecond of a validity, suspension or revocation.
     Start(fn(&mut Record, u64)),
-    /// The first millisecond after a licence's validity or suspension, or 0 for no end.
+    /// The first millisecond after a validity or suspension, or 0 for no end.
     End(fn(&mut Record, u64)),
-    /// A licence's status in its registry, which decides whether a second record ends it.
+    /// The status of a licence or a grant, which decides whether a further record ends it.
     Status,
+    /// Why a grant is changed. The grant's own record has no field for it.
+    Reason,
 }
 
 impl Slot {
@@ -67,6 +69,11 @@ impl Target {
     /// Whether the ledger takes nothing there but an identifier.
     pub(crate) fn is_identifier(&self) -> bool {
         IDENTIFIERS.contains(&self.path)
+    }
+
+    /// Whether it holds a sentence, in which a line break is only layout.
+    pub(crate) fn is_prose(&self) -> bool {
+        matches!(self.path, "title" | "condition" | "legal_basis" | REASON)
     }
 
     /// Whether its text, if it has any, is spelled as an identifier.
@@ -116,6 +123,8 @@ pub(crate) const ENVELOPE: &[Target] = &[
 
 pub(crate) const EXCHANGE: &str = "exchange";
 pub(crate) const PURPOSE: &str = "purpose";
+pub(crate) const QUOTA: &str = "quota_rows";
+pub(crate) const REASON: &str = "reason";
 pub(crate) const HOLDER_TAG: &str = "holder_tag";
 
 /// The machine that an exchange ran on.
@@ -147,7 +156,7 @@ const SHARE_CLASSES: &[(&str, i32)] = &[
     ("conditional", ShareClass::Conditional as i32),
     ("not_shared", ShareClass::NotShared as i32),
 ];
-const TRUTHS: &[(&str, i32)] = &[("false", 0), ("true", 1)];
+pub(crate) const TRUTHS: &[(&str, i32)] = &[("false", 0), ("true", 1)];
 
 const CATALOGUE_PUBLISHED: &[Target] = &[
     target("data_set", Slot::Text(body!(CataloguePublished data_set))),
@@ -176,24 +185,19 @@ const AUTHORISATION_GRANTED: &[Target] = &[
     target("legal_basis", Slot::Text(body!(AuthorisationGranted legal_basis))),
     target(
         "valid.from",
-        Slot::Time(body!(
-            AuthorisationGranted | body,
-            time | body.valid.get_or_insert_default().from_ms = time.from_ms
-        )),
+        Slot::Start(body!(AuthorisationGranted | body, ms | body.valid.get_or_insert_default().from_ms = ms)),
     ),
-    // A day or a month counts to its end.
     target(
         "valid.to",
-        Slot::Time(body!(
-            AuthorisationGranted | body,
-            time | body.valid.get_or_insert_default().to_ms = time.until_ms.max(time.from_ms)
-        )),
+        Slot::End(body!(AuthorisationGranted | body, ms | body.valid.get_or_insert_default().to_ms = ms)),
     ),
-    target("quota_rows", Slot::Number(body!(AuthorisationGranted quota_rows))),
+    target(QUOTA, Slot::Number(body!(AuthorisationGranted quota_rows))),
     target(
         "onward_allowed",
         Slot::Choice(TRUTHS, body!(AuthorisationGranted | body, truth | body.onward_allowed = truth != 0)),
     ),
+    target("status", Slot::Status),
+    target(REASON, Slot::Reason),
 ];
 
 const ACCESS_EXECUTED: &[Target] = &[
@@ -247,6 +251,31 @@ pub(crate) const STATUSES: &[(&str, i32)] = &[
     ("ambiguous", AMBIGUOUS),
 ];
 
+/// What a register says about the state of a licence or a grant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    /// Nobody has stopped it.
+    Valid,
+    /// Its validity has ended.
+    Expired,
+    /// It is stopped for now.
+    Suspended,
+    /// It is stopped permanently.
+    Revoked,
+}
+
+impl Status {
+    pub(crate) const fn of(number: i32) -> Option<Self> {
+        match number {
+            VALID => Some(Self::Valid),
+            EXPIRED => Some(Self::Expired),
+            SUSPENDED => Some(Self::Suspended),
+            REVOKED => Some(Self::Revoked),
+            _ => None,
+        }
+    }
+}
+
 const LICENCE_ISSUED: &[Target] = &[
     target("licence", Slot::Text(body!(LicenceIssued licence))),
     target("issuer", Slot::Text(body!(LicenceIssued issuer))),
@@ -284,14 +313,14 @@ const LICENCE_SUSPENDED: &[Target] = &[
         "period.to",
         Slot::End(body!(LicenceSuspended | body, ms | body.period.get_or_insert_default().to_ms = ms)),
     ),
-    target("reason", Slot::Text(body!(LicenceSuspended reason))),
+    target(REASON, Slot::Text(body!(LicenceSuspended reason))),
 ];
 
 const LICENCE_REVOKED: &[Target] = &[
     target("licence", Slot::Text(body!(LicenceRevoked licence))),
     target("issuer", Slot::Text(body!(LicenceRevoked issuer))),
     target("effective", Slot::Start(body!(LicenceRevoked effective_ms))),
-    target("reason", Slot::Text(body!(LicenceRevoked reason))),
+    target(REASON, Slot::Text(body!(LicenceRevoked reason))),
 ];
 
 /// The fields of a suspension or revocation without `licence` and `issuer`, which it takes from its issue.
@@ -363,7 +392,7 @@ mod tests {
                     Slot::Choice(names, set) => set(&mut filled, names[names.len() - 1].1),
                     Slot::Leaf(set) => set(&mut filled, LeafIndex(7)),
                     Slot::Tags(set) => set(&mut filled, vec![vec![7; 32]]),
-                    Slot::Check | Slot::Status => continue,
+                    Slot::Check | Slot::Status | Slot::Reason => continue,
                 }
                 assert_ne!(filled, empty, "{kind:?} {}", target.path);
             }

@@ -5,13 +5,13 @@ mod lookup;
 
 use muniment_client::Dossier;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{CataloguePublished, CatalogueUpdated, ShareClass};
-use muniment_core::{BureauNumber, Kind, RulesVersion};
+use muniment_core::v1::{CataloguePublished, CatalogueUpdated, ShareClass, SharingMode};
+use muniment_core::{BureauNumber, Kind};
 use muniment_proto::v1::ListDossiersRequest;
 use muniment_state_machine::has_common_catalogue;
 
 pub use self::drafts::Description;
-pub(crate) use self::lookup::{ensure_shared, item_codes};
+pub(crate) use self::lookup::{ensure_shared, full_codes, item_codes};
 use crate::history::{body, misfiled, records};
 use crate::{Error, Event, Result, Sharing};
 
@@ -20,7 +20,7 @@ use crate::{Error, Event, Result, Sharing};
 pub struct Entry {
     /// The newest version that the caller may read.
     pub current: CataloguePublished,
-    /// Its first record and its last two.
+    /// Its first record, and at least its last two.
     pub dossier: Dossier,
 }
 
@@ -89,6 +89,24 @@ impl Entry {
     }
 }
 
+/// A class of sharing, for people.
+#[must_use]
+pub const fn share_class_name(class: ShareClass) -> &'static str {
+    match class {
+        ShareClass::Unconditional => "unconditional",
+        ShareClass::Conditional => "conditional",
+        ShareClass::NotShared => "not shared",
+        ShareClass::Unspecified => "",
+    }
+}
+
+/// A mode of sharing, for people.
+#[must_use]
+pub fn mode_name(mode: SharingMode) -> String {
+    let name = mode.as_str_name().trim_start_matches("SHARING_MODE_");
+    if mode == SharingMode::Unspecified { String::new() } else { name.to_lowercase() }
+}
+
 /// Which entries to list.
 #[derive(Clone, Debug, Default)]
 pub struct Search {
@@ -134,9 +152,9 @@ impl Sharing<'_> {
     }
 
     /// Whether the rules in force let every bureau read the others' entries.
-    pub async fn is_catalogue_common(&self) -> Result<bool> {
-        let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
-        Ok(has_common_catalogue(RulesVersion(u8::try_from(rules).unwrap_or(u8::MAX))))
+    #[must_use]
+    pub fn is_catalogue_common(&self) -> bool {
+        has_common_catalogue(self.rules)
     }
 
     async fn entries(&self, request: ListDossiersRequest, limit: usize) -> Result<Vec<Entry>> {

@@ -3,7 +3,7 @@
 mod drafts;
 mod terms;
 
-use muniment_client::Dossier;
+use muniment_client::{Dossier, LedgerRecord};
 use muniment_core::terms::cited;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
@@ -33,7 +33,7 @@ pub struct Grant {
     /// The present. It is no earlier than the last record, even if this machine's clock is slow.
     pub now: UnixMillis,
     /// The full terms of each of the authorisation's versions.
-    versions: Vec<AuthorisationGranted>,
+    pub(crate) versions: Vec<AuthorisationGranted>,
 }
 
 impl Grant {
@@ -72,14 +72,24 @@ impl Grant {
         self.versions.get(position).filter(|_| !self.has_ended())
     }
 
-    fn is_revoked(&self) -> bool {
+    pub(crate) fn is_revoked(&self) -> bool {
         self.authorisation.revoked_from.is_some_and(|from| from <= self.now)
     }
 
     /// The terms that apply now, and then those that are scheduled.
-    fn pending_terms(&self) -> &[AuthorisationGranted] {
+    pub(crate) fn pending_terms(&self) -> &[AuthorisationGranted] {
         let current = self.authorisation.versions.iter().rposition(|version| version.effective <= self.now);
         &self.versions[current.unwrap_or(0)..]
+    }
+}
+
+/// The terms in a grant's first record, or in an amendment.
+#[must_use]
+pub fn terms_in(found: &LedgerRecord) -> Option<&AuthorisationGranted> {
+    match body(found)? {
+        Body::AuthorisationGranted(terms) => Some(terms),
+        Body::AuthorisationAmended(amendment) => amendment.terms.as_ref(),
+        _ => None,
     }
 }
 
@@ -246,11 +256,7 @@ impl Sharing<'_> {
             replayed.apply(later.leaf, &later.stub, record.ok_or_else(|| misfiled(&dossier))?);
         }
 
-        let versions = records(&dossier).filter_map(|found| match body(found)? {
-            Body::AuthorisationGranted(terms) => Some(terms.clone()),
-            Body::AuthorisationAmended(amendment) => amendment.terms.clone(),
-            _ => None,
-        });
+        let versions = records(&dossier).filter_map(terms_in).cloned();
 
         Ok(Grant {
             authorisation: replayed.authorisation().clone(),

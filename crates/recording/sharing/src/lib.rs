@@ -1,6 +1,6 @@
 //! A bureau's everyday records about sharing data, for the command line and the console (`docs/sharing.md`).
 //!
-//! Owns: turning typed names and terms into a [`Draft`], and the present state of catalogue entries,
+//! Owns: turning typed names and terms, or a sheet of them, into a [`Draft`], and the present state of catalogue entries,
 //! applications and grants. Everything starts from a [`Sharing`].
 //!
 //! Guarantees: records are permanent, so a name that is unknown or ambiguous gives a [`Refusal`], never a guess.
@@ -40,6 +40,8 @@ mod pages;
 pub mod recall;
 mod shares;
 mod sharing;
+pub mod sheet;
+pub mod typed;
 pub mod waiting;
 mod warning;
 

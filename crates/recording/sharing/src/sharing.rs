@@ -1,13 +1,16 @@
 //! A ledger as one bureau sees it at one moment.
 
+use std::collections::HashMap;
 use std::sync::OnceLock;
 
 use muniment_client::Client;
-use muniment_core::{BureauNumber, UnixMillis};
+use muniment_core::{BureauNumber, RulesVersion, UnixMillis};
 use muniment_proto::header::Freshness;
 use muniment_reader::{Bureaus, Ledger, Parties, Proof, ReadPoint};
+use parking_lot::Mutex;
 
 use crate::RefusalKind::{Invalid, NotPermitted};
+use crate::catalogue::Entry;
 use crate::{RefusalCode, Result};
 
 /// A connection with the ledger's names. Open one for each command or request.
@@ -27,7 +30,10 @@ pub struct Sharing<'a> {
     pub now: UnixMillis,
     /// Whether to accept a full `SCHEME:VALUE` that no party list or readable catalogue entry has.
     pub accepts_unlisted: bool,
+    pub(crate) rules: RulesVersion,
     pub(crate) incomplete_bureaus: OnceLock<Vec<BureauNumber>>,
+    /// The result of each code that [`Self::remember_entries`] has looked up.
+    pub(crate) remembered: Mutex<HashMap<String, Option<Entry>>>,
 }
 
 impl<'a> Sharing<'a> {
@@ -41,10 +47,12 @@ impl<'a> Sharing<'a> {
             freshness,
             bureaus,
             read_point: ReadPoint::of(&listed),
+            rules: RulesVersion(u8::try_from(listed.rules).unwrap_or(u8::MAX)),
             parties: Parties::of_list(listed),
             now: muniment_io::now(),
             accepts_unlisted: false,
             incomplete_bureaus: OnceLock::new(),
+            remembered: Mutex::default(),
         })
     }
 

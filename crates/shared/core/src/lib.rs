@@ -83,6 +83,7 @@ mod records {
     pub mod admission;
     pub mod batch;
     pub mod canonical;
+    pub mod cells;
     pub(crate) mod condition;
     pub mod digest;
     pub mod follow_up;
@@ -137,8 +138,8 @@ pub use records::condition::Condition;
 pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{
-    admission, batch, canonical, digest, follow_up, grant_index, identifier, limits, parties, personal_data,
-    schema, spelling, tag, terms,
+    admission, batch, canonical, cells, digest, follow_up, grant_index, identifier, limits, parties,
+    personal_data, schema, spelling, tag, terms,
 };
 pub use trees::stub::{Stub, StubError};
 pub use trees::suite::{Hash, HashInputs, HashSuite, LeafHasher, Suite, Tree};

@@ -7,7 +7,7 @@ use muniment_reader::search::Spellings;
 use muniment_sharing::access::{Citation, TypedAccess};
 
 use crate::commands::query::digest;
-use crate::time_input::{exact_time, validity_end, validity_start};
+use muniment_reader::time_input::{exact_time, validity_end, validity_start};
 
 /// What `check` and `record` have in common.
 #[derive(Debug, Args)]

@@ -4,13 +4,13 @@ use clap::Args;
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_sharing::grant::{Changes, Grant, Step};
+use muniment_sharing::typed::one_line;
 
 use super::Which;
-use crate::commands::follow_up::one_line;
 use crate::commands::sharing::terms::{ChangeArguments, TermsArguments};
 use crate::commands::sharing::{Lines, Starting, Writing, open, words};
 use crate::exit::Exit;
-use crate::time_input::validity_start;
+use muniment_reader::time_input::validity_start;
 
 #[derive(Debug, Args)]
 pub(crate) struct GrantArguments {

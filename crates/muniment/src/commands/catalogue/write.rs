@@ -2,12 +2,11 @@
 
 use clap::{Args, ValueEnum};
 use muniment_client::Client;
-use muniment_core::spelling;
 use muniment_core::v1::{Item, ShareClass};
 use muniment_sharing::catalogue::Description;
+use muniment_sharing::typed::{item, one_line};
 
-use crate::commands::follow_up::one_line;
-use crate::commands::sharing::{Mode, Starting, Writing, either_flag, one_code, open, words};
+use crate::commands::sharing::{Mode, Starting, Writing, either_flag, open, words};
 use crate::exit::Exit;
 
 #[derive(Debug, Args)]
@@ -105,19 +104,6 @@ impl Details {
             items: self.items,
         }
     }
-}
-
-fn item(text: &str) -> Result<Item, String> {
-    let (code, name) = text.split_once(['=', '＝']).unwrap_or((text, ""));
-    if name.contains(['=', '＝']) {
-        return Err("give one item, and repeat the option for each further one".to_owned());
-    }
-
-    Ok(Item {
-        code: one_code(&spelling::text(code))?,
-        name: spelling::text(name).into_owned(),
-        sensitivity: 0,
-    })
 }
 
 pub(super) async fn publish(client: &Client, arguments: PublishArguments) -> anyhow::Result<Exit> {

@@ -41,7 +41,7 @@ pub(crate) struct ReplyArguments {
     all: bool,
     /// Your bureau's words, which only an acceptance may lack. They are permanent, and all who can read the
     /// record or the case can read them. Name no person.
-    #[arg(long, value_parser = follow_up::one_line)]
+    #[arg(long, value_parser = muniment_sharing::typed::one_line)]
     text: Option<String>,
     /// To accept a corrected record: the last correction that you have read.
     #[arg(long, value_name = "LEAF")]

@@ -24,7 +24,7 @@ use crate::commands::{period, query, stale, view};
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::print_one;
-use crate::time_input::instant;
+use muniment_reader::time_input::instant;
 
 #[derive(Debug, Args)]
 pub(crate) struct CheckArguments {

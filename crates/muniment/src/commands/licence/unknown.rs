@@ -25,7 +25,7 @@ use crate::commands::listing::Listing;
 use crate::commands::sharing::open;
 use crate::commands::{period, stale, views};
 use crate::exit::{Exit, Missing};
-use crate::time_input::{first_time, last_time};
+use muniment_reader::time_input::{first_time, last_time};
 
 const CHECKS_IN_FLIGHT: usize = 16;
 

@@ -11,17 +11,17 @@ use muniment_core::v1::record::Body;
 use muniment_io::{UsageError, console};
 use muniment_proto::submission::Level;
 use muniment_sharing::licence::{Issue, Licence, Number, Renewal, stated};
+use muniment_sharing::typed::one_line;
 use muniment_sharing::{Draft, Sharing};
 
 use super::holders;
 use super::state::consent;
 use super::unquoted::Unquoted;
-use crate::commands::follow_up::one_line;
 use crate::commands::sharing::{Lines, Starting, Writing, either_flag, open, words};
 use crate::commands::submission::{Origin, Submission, guarded};
 use crate::commands::{query, tag};
 use crate::exit::Exit;
-use crate::time_input::{validity_end, validity_start};
+use muniment_reader::time_input::{validity_end, validity_start};
 
 const INCOMPLETE: &str = "only some of the records were written: run the same command again";
 

@@ -4,13 +4,13 @@ use clap::Args;
 use muniment_client::Client;
 use muniment_core::LeafIndex;
 use muniment_sharing::correction::{Correction, Request};
+use muniment_sharing::typed::one_line;
 
 use crate::commands::access::claimed_time;
-use crate::commands::follow_up::one_line;
 use crate::commands::sharing::{Writing, open};
 use crate::commands::view;
 use crate::exit::Exit;
-use crate::time_input::{validity_end, validity_start};
+use muniment_reader::time_input::{validity_end, validity_start};
 
 #[derive(Debug, Args)]
 pub(crate) struct CorrectArguments {

@@ -2,6 +2,7 @@
 
 mod preview;
 mod progress;
+mod sheet;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -9,7 +10,7 @@ use std::sync::Arc;
 use anyhow::bail;
 use muniment_client::{Class, Client, Error};
 use muniment_core::{Kind, Reason};
-use muniment_import::{Counts, Job, Owners, Report};
+use muniment_import::{Counts, Job, Report};
 use muniment_io::{UsageError, console, now};
 use muniment_log_parser::{Import, Mapping, built_in};
 use muniment_reader::Parties;
@@ -20,7 +21,6 @@ use super::{EqualRows, ImportArguments};
 use crate::commands::follow_up::own_bureau;
 use crate::commands::{stale, tag};
 use crate::exit::Exit;
-use crate::options::OutputFormat;
 use crate::rows::print_one;
 
 /// Imports files one after another.
@@ -29,7 +29,12 @@ pub(super) async fn import(
     key_file: &Path,
     arguments: ImportArguments,
 ) -> anyhow::Result<Exit> {
-    let mapping = mapping(&arguments)?;
+    let mapping = arguments.mapping.as_ref().map(|name| mapping(name, &arguments)).transpose()?;
+    let mapping = match mapping {
+        Some(mapping) if !mapping.is_sheet() => mapping,
+        of_sheet => return Box::pin(sheet::import(client, of_sheet, arguments)).await,
+    };
+
     if let Some(rejects) = &arguments.rejects {
         muniment_import::check_rejects(rejects)?;
     }
@@ -56,7 +61,7 @@ pub(super) async fn import(
         return Box::pin(preview::run(client, job)).await;
     }
 
-    let owners = Box::pin(read_ledger_inputs(client, &job.mapping, &mut job.import)).await?;
+    Box::pin(read_ledger_inputs(client, &job.mapping, &mut job.import)).await?;
     check_rules(&job.import)?;
 
     if job.mapping.kind() == Kind::LicenceIssued && !arguments.new_key {
@@ -68,10 +73,10 @@ pub(super) async fn import(
 
     let count = job.files.len();
     let is_for_licences = job.mapping.is_for_licences();
-    let report = Box::pin(muniment_import::run(client, job, &owners, Arc::new(Bar::new()))).await?;
+    let report = Box::pin(muniment_import::run(client, job, Arc::new(Bar::new()))).await?;
     let Report { counts, doubled, .. } = report;
 
-    print(&report, count, is_for_licences, output)?;
+    print_one(output, &lines(&report, is_for_licences), &json(&report, count, is_for_licences))?;
     note_replaced(counts)?;
     note_equal_rows(counts, doubled)?;
 
@@ -95,17 +100,14 @@ pub(crate) async fn read_ledger_inputs(
     client: &Client,
     mapping: &Mapping,
     import: &mut Import,
-) -> anyhow::Result<Owners> {
+) -> anyhow::Result<()> {
     muniment_import::read_rules(client, import).await?;
-    if !mapping.needs_grants() && !mapping.is_register() && !mapping.is_for_licences() {
-        return Ok(Owners::default());
-    }
 
-    let owners = Parties::read(client, stale::freshness()).await?.owners;
     if mapping.needs_grants() {
+        let owners = Parties::read(client, stale::freshness()).await?.owners;
         muniment_import::read_grants(client, &owners, import).await?;
     }
-    Ok(owners)
+    Ok(())
 }
 
 /// Returns the advice for a failed call that stopped an import.
@@ -122,9 +124,9 @@ pub(crate) fn advice(error: &Error) -> String {
 }
 
 /// Reads the mapping and applies `--terminal` to it.
-fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
-    let mapping = built_in::file_or_named(&arguments.mapping)?;
-    crate::mapping::warn_of_placeholder(&arguments.mapping)?;
+fn mapping(name: &Path, arguments: &ImportArguments) -> anyhow::Result<Mapping> {
+    let mapping = built_in::file_or_named(name)?;
+    crate::mapping::warn_of_placeholder(name)?;
     if arguments.exported.is_some() && !mapping.is_for_licences() {
         bail!(UsageError("--exported applies only to licences: remove it".to_owned()));
     }
@@ -133,13 +135,10 @@ fn mapping(arguments: &ImportArguments) -> anyhow::Result<Mapping> {
     }
 
     match &arguments.terminal {
-        Some(name) => Ok(mapping.with_terminal(name)),
+        Some(terminal) => Ok(mapping.with_terminal(terminal)),
         None if mapping.needs_terminal() => {
             let what = "name it with `--terminal NAME`";
-            bail!(UsageError(format!(
-                "{} reads logs that don't name their server: {what}",
-                arguments.mapping.display()
-            )))
+            bail!(UsageError(format!("{} reads logs that don't name their server: {what}", name.display())))
         }
         None => Ok(mapping),
     }
@@ -206,22 +205,22 @@ struct ImportJson {
     first_leaf: Option<u64>,
     last_leaf: Option<u64>,
     #[serde(flatten)]
-    licences: Option<LicencesJson>,
+    register: Option<RegisterJson>,
 }
 
 #[derive(Serialize)]
-struct LicencesJson {
+struct RegisterJson {
     conflicts: u64,
     superseded: u64,
     records: u64,
 }
 
-fn print(report: &Report, files: usize, is_for_licences: bool, output: OutputFormat) -> anyhow::Result<()> {
+fn json(report: &Report, files: usize, is_register: bool) -> ImportJson {
     let counts = report.counts;
     let present = counts.known + report.duplicates;
-    let Report { conflicts, superseded, licence_records: records, .. } = *report;
+    let Report { conflicts, superseded, records, .. } = *report;
 
-    let json = ImportJson {
+    ImportJson {
         files,
         rows: counts.rows,
         appended: report.appended,
@@ -239,8 +238,13 @@ fn print(report: &Report, files: usize, is_for_licences: bool, output: OutputFor
         bad_files: report.bad_files,
         first_leaf: report.first_leaf,
         last_leaf: report.last_leaf,
-        licences: is_for_licences.then_some(LicencesJson { conflicts, superseded, records }),
-    };
+        register: is_register.then_some(RegisterJson { conflicts, superseded, records }),
+    }
+}
+
+fn lines(report: &Report, is_for_licences: bool) -> Vec<(&'static str, String)> {
+    let Report { counts, conflicts, superseded, records, .. } = *report;
+    let present = counts.known + report.duplicates;
 
     let leaf = |leaf: Option<u64>| leaf.map_or_else(|| "-".to_owned(), |leaf| leaf.to_string());
     let mut lines = vec![
@@ -261,5 +265,5 @@ fn print(report: &Report, files: usize, is_for_licences: bool, output: OutputFor
         lines.insert(4, ("conflicts", conflicts.to_string()));
         lines.insert(lines.len() - 1, ("records", records.to_string()));
     }
-    print_one(output, &lines, &json)
+    lines
 }

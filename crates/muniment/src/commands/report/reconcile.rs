@@ -16,7 +16,7 @@ use crate::commands::period::between;
 use crate::commands::store::{Reading, StoreArguments};
 use crate::commands::{sheet, stale};
 use crate::exit::Exit;
-use crate::time_input::{first_time, last_time};
+use muniment_reader::time_input::{first_time, last_time};
 
 #[derive(Debug, Args)]
 pub(crate) struct Arguments {

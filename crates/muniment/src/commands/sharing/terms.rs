@@ -3,10 +3,10 @@
 use clap::Args;
 use muniment_core::UnixMillis;
 use muniment_sharing::grant::Changes;
+use muniment_sharing::typed::{one_code, one_line, quota};
 
-use super::{either_flag, one_code};
-use crate::commands::follow_up::one_line;
-use crate::time_input::{validity_end, validity_start};
+use super::either_flag;
+use muniment_reader::time_input::{validity_end, validity_start};
 
 /// Terms to set.
 #[derive(Debug, Args)]
@@ -25,7 +25,7 @@ pub(in crate::commands) struct TermsArguments {
     #[arg(long, value_name = "DAY", value_parser = validity_end)]
     until: Option<UnixMillis>,
     /// The most rows that may be read in all.
-    #[arg(long, value_name = "ROWS", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "ROWS", value_parser = quota)]
     quota: Option<u64>,
     /// The legal basis.
     #[arg(long, value_name = "TEXT", value_parser = one_line)]

@@ -5,10 +5,11 @@ use muniment_core::UnixMillis;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{
     AuthorisationAmended, AuthorisationGranted, CataloguePublished, CatalogueUpdated, Item, Period,
-    ShareClass, SharingApplied, SharingMode,
+    SharingApplied,
 };
 use muniment_reader::grant::{PresentGrant, Risk, RowsUsed};
 use muniment_reader::words::{local, time};
+use muniment_sharing::catalogue::{mode_name, share_class_name};
 use muniment_sharing::{Draft, Event, Sharing};
 
 use super::Lines;
@@ -35,20 +36,6 @@ pub(in crate::commands) fn period(period: Option<Period>) -> String {
     }
 }
 
-pub(in crate::commands) const fn share_class(class: ShareClass) -> &'static str {
-    match class {
-        ShareClass::Unconditional => "unconditional",
-        ShareClass::Conditional => "conditional",
-        ShareClass::NotShared => "not shared",
-        ShareClass::Unspecified => "",
-    }
-}
-
-fn mode(mode: SharingMode) -> String {
-    let name = mode.as_str_name().trim_start_matches("SHARING_MODE_");
-    if mode == SharingMode::Unspecified { String::new() } else { name.to_lowercase() }
-}
-
 fn list_or(values: &[String], otherwise: &str) -> String {
     if values.is_empty() { otherwise.to_owned() } else { values.join(", ") }
 }
@@ -72,10 +59,10 @@ pub(in crate::commands) fn entry(sharing: &Sharing<'_>, entry: &CataloguePublish
         ("data set", entry.data_set.clone()),
         ("title", entry.title.clone()),
         ("provider", sharing.label(&entry.provider)),
-        ("sharing", share_class(entry.share_class()).to_owned()),
+        ("sharing", share_class_name(entry.share_class()).to_owned()),
         ("condition", entry.condition.clone()),
         ("items", Vec::from_iter(entry.items.iter().map(item)).join(", ")),
-        ("modes", Vec::from_iter(entry.modes().map(mode)).join(", ")),
+        ("modes", Vec::from_iter(entry.modes().map(mode_name)).join(", ")),
         ("personal data", if entry.personal_data { "yes" } else { "no" }.to_owned()),
     ]
 }
@@ -90,7 +77,7 @@ pub(in crate::commands) fn application(sharing: &Sharing<'_>, terms: &SharingApp
         ("basis", terms.basis.clone()),
         ("scenario", terms.scenario.clone()),
         ("scope", terms.scope.clone()),
-        ("mode", mode(terms.mode())),
+        ("mode", mode_name(terms.mode())),
         ("rows a month", text_if(terms.expected_rows_per_month > 0, terms.expected_rows_per_month)),
     ]
 }
@@ -124,7 +111,7 @@ pub(in crate::commands) fn risk(risk: Risk, present: &PresentGrant, terms: &Auth
 }
 
 /// All that a record states about an entry or a grant. Each of the two always has the same lines.
-fn version(sharing: &Sharing<'_>, body: &Body) -> Option<Lines> {
+pub(in crate::commands) fn version(sharing: &Sharing<'_>, body: &Body) -> Option<Lines> {
     match body {
         Body::CataloguePublished(stated)
         | Body::CatalogueUpdated(CatalogueUpdated { entry: Some(stated) }) => Some(entry(sharing, stated)),

@@ -12,13 +12,18 @@ use super::applicants::Applicants;
 use super::{DECISIONS, History};
 use crate::read::Evaluator;
 
-/// Visits the first `limit` grants at or after a leaf. Each comes with its state, unless that is withheld.
+/// Visits the first `limit` grants at or after a leaf. Each comes with its readable changes, and with its
+/// state unless that is withheld.
 pub async fn each_grant<E: From<Error>>(
     ledger: Ledger<'_>,
     from: LeafIndex,
     limit: usize,
     now: UnixMillis,
-    mut visit: impl FnMut(&LedgerRecord, Option<(&Authorisation, &PresentGrant)>) -> Result<(), E>,
+    mut visit: impl FnMut(
+        &LedgerRecord,
+        &[LedgerRecord],
+        Option<(&Authorisation, &PresentGrant)>,
+    ) -> Result<(), E>,
 ) -> Result<(), E> {
     let evaluator = Evaluator::open(&ledger, now).await?;
 
@@ -30,15 +35,15 @@ pub async fn each_grant<E: From<Error>>(
     };
 
     let mut facts = GrantFacts::default();
-    listing.each::<Error>(is_foreign, |_, known| {
+    listing.each::<Error>(is_foreign, |_, _, known| {
         known.into_iter().for_each(|known| facts.want(known, now));
         Ok(())
     })?;
     facts.read(ledger).await?;
 
-    listing.each(is_foreign, |found, known| {
+    listing.each(is_foreign, |found, changes, known| {
         let present = known.map(|known| facts.present(known, now));
-        visit(found, known.zip(present.as_ref()))
+        visit(found, changes, known.zip(present.as_ref()))
     })
 }
 
@@ -64,7 +69,7 @@ impl Listing {
     fn each<E: From<Error>>(
         &mut self,
         is_foreign: impl Fn(&History) -> bool,
-        mut visit: impl FnMut(&LedgerRecord, Option<&Authorisation>) -> Result<(), E>,
+        mut visit: impl FnMut(&LedgerRecord, &[LedgerRecord], Option<&Authorisation>) -> Result<(), E>,
     ) -> Result<(), E> {
         // The changes to a grant come before the grant itself.
         let mut changes = Vec::new();
@@ -78,12 +83,12 @@ impl Listing {
 
             let changes = std::mem::take(&mut changes);
             let Some(mut history) = History::new(&found, self.applicants.of(&found)) else {
-                return visit(&found, None);
+                return visit(&found, &changes, None);
             };
             changes.iter().for_each(|change| history.add(change));
 
             let is_outdated = Some(found.leaf) < self.last_withheld && is_foreign(&history);
-            visit(&found, (!is_outdated).then(|| history.latest()))
+            visit(&found, &changes, (!is_outdated).then(|| history.latest()))
         })
     }
 

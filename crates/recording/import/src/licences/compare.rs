@@ -17,7 +17,6 @@ mod unrecorded;
 use std::io;
 use std::ops::RangeBounds;
 
-use muniment_core::limits::{BATCH_BYTES_MAX, BATCH_RECORDS_MAX};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
 use muniment_core::{Kind, UnixMillis, record};
@@ -36,11 +35,7 @@ use super::recorded::{Recorded, Term};
 use super::row::LicenceRow;
 use crate::error::During as _;
 use crate::key::Name;
-
-/// Whether so many records fit into one batch, with room for the framing.
-pub(super) const fn fits_batch(records: usize, bytes: usize) -> bool {
-    records <= BATCH_RECORDS_MAX && bytes <= BATCH_BYTES_MAX / 4 * 3
-}
+use crate::register::fits_batch;
 
 /// What all licences of an export are compared with.
 pub(super) struct Basis {
@@ -64,8 +59,13 @@ impl Basis {
         }
 
         let mut comparison = self.comparison(group.name, &group.rows, &group.nameless)?;
-        let compared =
-            if group.has_too_many { Err(Conflict::TooMany) } else { comparison.compare(&group.rows) };
+        let compared = if group.has_too_many {
+            Err(Conflict::TooMany)
+        } else if comparison.licence.terms.is_empty() && self.has_lookalike(&group.rows)? {
+            Err(Conflict::Reformatted)
+        } else {
+            comparison.compare(&group.rows)
+        };
         let outcomes = match compared {
             Ok(outcomes) => outcomes,
             Err(damage @ (Conflict::BadSibling | Conflict::NamelessRow)) => {
@@ -91,6 +91,15 @@ impl Basis {
             suspended_for,
             rows: good.map(|(row, outcome)| (row.origin, outcome)).collect(),
         })
+    }
+
+    fn has_lookalike(&self, rows: &[LicenceRow]) -> io::Result<bool> {
+        for issue in rows.iter().filter(|row| !row.is_bad).filter_map(|row| row.issue.as_ref()) {
+            if self.known.has_lookalike(issue).during(|| self.known.registry.using())? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Plans only a [`precaution`] for each end that the readable rows alone would record, or that a bad row states.

@@ -1,9 +1,14 @@
 //! Why a licence's rows cannot be recorded, and the remedy.
 
+use muniment_core::Reason;
 use muniment_log_parser::RowFault;
 use thiserror::Error;
 
 use super::export::LICENCE_ROWS_MAX;
+use crate::register;
+
+/// The field that the ledger blames if a number exists already.
+const TAKEN_FIELD: &str = "licence_issued.licence";
 
 #[derive(Clone, Debug, Error)]
 pub(super) enum Conflict {
@@ -103,6 +108,35 @@ pub(super) enum Conflict {
          `licence_suspended` record with the same start"
     )]
     SuspensionEnd,
+    #[error(
+        "conflict: a recorded licence has this holder, type and start, and nearly this number. A spreadsheet may \
+         have changed it, as 000123 to 123 or 2026-3 to Mar-26; export the registry again without opening it. If it \
+         is another licence, record it with `muniment licence issue`"
+    )]
+    Reformatted,
+    #[error(
+        "conflict: the ledger has this issuer's number from another bureau, or from an import that ran at the same \
+         time; import the row again, and if that persists, have the issuer put on your bureau's party list"
+    )]
+    Taken,
+    #[error(
+        "conflict: a command or an import that ran at the same time has changed this licence; look at it with \
+         `muniment licence show`, and import the row again if it still holds"
+    )]
+    Changed,
+}
+
+impl register::Conflict for Conflict {
+    fn of_refusal(refusal: &muniment_client::Error) -> Option<Self> {
+        if refusal.reason() == Some(Reason::ConditionFailed) {
+            return Some(Self::Changed);
+        }
+        refusal.to_string().contains(TAKEN_FIELD).then_some(Self::Taken)
+    }
+
+    fn is_bad_row(&self) -> bool {
+        matches!(self, Self::Unwritable(_))
+    }
 }
 
 impl From<RowFault> for Conflict {

@@ -19,12 +19,13 @@ use prost::Message;
 use super::fact::{halves, joined};
 use super::known::Registry;
 use super::nameless::NamelessRows;
-use super::row::{LicenceRow, Origin, outline_of};
+use super::row::{LicenceRow, outline_of};
 use crate::ImportError;
 use crate::error::During as _;
 use crate::key::Name;
 use crate::problems::RowText;
 use crate::reader::Source;
+use crate::register::Origin;
 use crate::spool::Text;
 use crate::tally::Tally;
 

@@ -20,6 +20,7 @@ use super::fact::{
     Fact, HAS_NEXT, KINDS, PRECAUTION_LIFTED, Rules, WORDS, continuation_time, precaution_reason,
 };
 use super::issuers::Issuers;
+use super::lookalike::essence;
 use super::recorded::Recorded;
 use crate::ImportError;
 use crate::cache::{Cache, mark};
@@ -29,7 +30,7 @@ use crate::tip::Tip;
 
 const FILE: &str = "licences.cache";
 /// Part of the table's mark. Change it with the meaning of [`Fact::words`], so that stored tables are rebuilt.
-const FORMAT: &[u8] = b"licences 2";
+const FORMAT: &[u8] = b"licences 3";
 
 /// What the ledger had when the import began.
 pub(super) struct Known {
@@ -41,6 +42,12 @@ impl Known {
     /// As for a ledger without licences.
     pub(super) fn nothing(registry: Arc<Registry>) -> io::Result<Self> {
         Ok(Self { table: Tally::temporary(registry.dir())?, registry })
+    }
+
+    /// Whether a recorded issue is like this one, but for what a spreadsheet does to a number.
+    pub(super) fn has_lookalike(&self, issue: &Record) -> io::Result<bool> {
+        let Some(name) = self.registry.lookalike_name(issue) else { return Ok(false) };
+        Ok(self.table.get(&name)?[0] != 0)
     }
 
     pub(super) fn licence(&self, mut name: Name) -> io::Result<Recorded> {
@@ -115,6 +122,9 @@ impl Registry {
             let Some(fact) = self.fact(record, found.stub.rules, found.stub.accepted_at) else {
                 return Ok(());
             };
+            if let Some(name) = self.lookalike_name(record) {
+                table.set(&name, fact.words())?;
+            }
             self.append(table, self.name(record), &fact)
         };
 
@@ -135,6 +145,18 @@ impl Registry {
         };
         let issuer = self.issuers.resolve(issuer);
         self.key().name(b"licence", &[issuer.as_bytes(), b"\0", number.as_bytes()].concat())
+    }
+
+    /// The name that an issue shares with its lookalikes. The digest cannot count, as it is salted with the number.
+    fn lookalike_name(&self, record: &Record) -> Option<Name> {
+        let Some(Body::LicenceIssued(issue)) = &record.body else { return None };
+
+        let start = issue.valid?.from_ms.to_be_bytes();
+        let number = essence(&issue.licence);
+        let issuer = self.issuers.resolve(&issue.issuer);
+        let parts =
+            [issuer.as_bytes(), number.as_bytes(), issue.r#type.as_bytes(), &issue.holder_tag, &start];
+        Some(self.key().name(b"lookalike", &parts.join(&0)))
     }
 
     /// The fact of a record that the ledger accepts under `rules`.

@@ -1,17 +1,17 @@
 //! What an import does about one licence.
 
 use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
 use muniment_core::{Kind, record};
-use prost::Message as _;
 
 use super::conflict::Conflict;
-use super::row::Origin;
+use super::fact::PRECAUTION_LIFTED;
+use crate::register::{self, Origin};
 
 const SUSPENDED: &str = "this licence is suspended for now, because the row would end it, but it or another part of \
      the export is damaged; correct the export, and import it again";
 
-/// A licence's records, and the outcome of its rows. It can have both records and a conflict: a conflict in the
-/// validity does not hold back a suspension or revocation, nor the reverse.
+/// A licence's records, and the outcome of its rows.
 pub(super) struct Plan {
     pub(super) records: Vec<Record>,
     /// Without the bad rows, which were reported when they were read.
@@ -24,24 +24,9 @@ pub(super) struct Plan {
     pub(super) suspended_for: Option<String>,
 }
 
-#[derive(Clone)]
-pub(super) enum Outcome {
-    Present,
-    Appended,
-    /// Another row of the export is newer.
-    Superseded,
-    Conflict(Conflict),
-}
+pub(super) type Outcome = register::Outcome<Conflict>;
 
 impl Plan {
-    pub(super) fn bytes(&self) -> usize {
-        self.records.iter().map(Record::encoded_len).sum()
-    }
-
-    pub(super) fn has_conflict(&self) -> bool {
-        self.rows.iter().any(|(_, outcome)| matches!(outcome, Outcome::Conflict(_)))
-    }
-
     pub(super) fn warnings(&self) -> impl Iterator<Item = String> {
         let unrecorded =
             self.unrecorded.iter().map(|row| format!("{row}: warning: this term is not wholly recorded"));
@@ -51,6 +36,16 @@ impl Plan {
 
     pub(super) fn revokes(&self) -> bool {
         self.records.iter().any(|record| record::kind(record) == Some(Kind::LicenceRevoked))
+    }
+}
+
+impl From<Plan> for register::Plan<Conflict> {
+    /// A precaution is lifted last. Otherwise a refused revocation would leave the licence valid.
+    fn from(mut plan: Plan) -> Self {
+        let lifts_precaution = |record: &mut Record| matches!(&record.body, Some(Body::LicenceSuspended(suspension)) if suspension.reason == PRECAUTION_LIFTED);
+        let afterwards = plan.records.extract_if(.., lifts_precaution).collect();
+
+        Self { warnings: plan.warnings().collect(), records: plan.records, afterwards, rows: plan.rows }
     }
 }
 

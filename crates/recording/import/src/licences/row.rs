@@ -1,17 +1,13 @@
 //! One row of a registry.
 
-use std::fmt;
-use std::sync::Arc;
-
 use muniment_core::tag::{KeyError, Person};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceIssued, Record};
 use muniment_core::{Kind, UnixMillis};
-use muniment_log_parser::{Position, Row, RowError, RowFault, Rows};
+use muniment_log_parser::{Row, RowError, RowFault, Rows};
 use muniment_state_machine::state::period::Period;
 
-use crate::problems::RowText;
-use crate::reader::Source;
+use crate::register::Origin;
 
 pub(super) struct LicenceRow {
     /// Absent in a separate list of suspensions or revocations.
@@ -33,19 +29,6 @@ impl LicenceRow {
     pub(super) fn start(&self) -> Option<UnixMillis> {
         let Body::LicenceIssued(issue) = self.issue.as_ref()?.body.as_ref()? else { return None };
         issue.valid.map(|valid| UnixMillis(valid.from_ms))
-    }
-}
-
-/// Where a row comes from, for reporting and saving it.
-pub(super) struct Origin {
-    pub(super) source: Arc<Source>,
-    pub(super) at: Position,
-    pub(super) text: Option<RowText>,
-}
-
-impl fmt::Display for Origin {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.source.file.display(), self.at)
     }
 }
 

@@ -6,15 +6,15 @@
 use muniment_core::record::{self, RecordError};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceIssued, LicenceRevoked, LicenceSuspended, Period, Record, Time};
-use muniment_core::{Kind, Reason};
+use muniment_core::{Kind, Reason, RulesVersion, cells};
 
 use super::source::{Fault, Notes, Origin, Rule};
 use super::{Mapping, MappingFault};
 use crate::error::RowFault;
-use crate::event::{SPREADSHEET_ERRORS, is_rounded, means_absent};
+use crate::event::{is_rounded, means_absent};
 use crate::fields::{Fields, scalar_text, whole_part};
 use crate::rows::Import;
-use crate::target::{AMBIGUOUS, ENVELOPE, EXPIRED, REVOKED, SUSPENDED, Target};
+use crate::target::{AMBIGUOUS, ENVELOPE, EXPIRED, REASON, REVOKED, SUSPENDED, Target};
 
 /// The fields that a mapping may leave out.
 const OPTIONAL: [&str; 3] = ["consent_required", "effective", "reason"];
@@ -125,7 +125,7 @@ impl Mapping {
         fields: &Fields,
         import: &Import,
         record: &Record,
-        notes: &Notes,
+        notes: &mut Notes,
     ) -> Result<Option<Box<Record>>, Fault> {
         if !self.is_for_licences() {
             return Ok(None);
@@ -158,24 +158,35 @@ impl Mapping {
         record::check(record, None).map_err(|error| self.refusal(error))?;
         let mut end = Record { body: Some(end_of(issue, kind)), ..record.clone() };
         for rule in self.ends.iter().filter(|(of, _)| *of == kind).flat_map(|(_, rules)| rules) {
-            rule.apply(fields, import, None, &mut end, &mut Notes::default())?;
+            rule.apply(fields, import, None, &mut end, notes)?;
         }
 
-        let (from_ms, reason) = match &end.body {
+        let from_ms = match &end.body {
             Some(Body::LicenceSuspended(suspension)) => {
-                (checked("suspended.period", suspension.period)?.from_ms, &suspension.reason)
+                checked("suspended.period", suspension.period)?.from_ms
             }
-            Some(Body::LicenceRevoked(revocation)) => (revocation.effective_ms, &revocation.reason),
+            Some(Body::LicenceRevoked(revocation)) => revocation.effective_ms,
             _ => return Ok(None),
         };
-        if self.names_person(fields, reason) {
-            return Err((Some("reason".to_owned()), RowFault::ExposesPerson));
-        }
 
         let from_ms = if from_ms == 0 { now } else { from_ms.min(now) };
         end.occurred_at = Some(Time { from_ms, until_ms: 0 });
+        self.drop_bad_reason(fields, &mut end, notes);
         record::check(&end, None).map_err(|error| self.refusal(error))?;
         Ok(Some(Box::new(end)))
+    }
+
+    /// Leaves out the reason of a suspension or a revocation if the ledger would refuse it, or it names a holder.
+    pub(crate) fn drop_bad_reason(&self, fields: &Fields, record: &mut Record, notes: &mut Notes) {
+        let Some(reason) = reason_of(record).filter(|reason| !reason.is_empty()) else { return };
+
+        let names_person = self.names_person(fields, reason);
+        let checked =
+            record::check(record, None).and_then(|()| record::check_rules(record, RulesVersion::NEWEST));
+        if names_person || checked.is_err_and(|error| error.field.ends_with(REASON)) {
+            reason_of(record).into_iter().for_each(String::clear);
+            notes.has_lost_reason = true;
+        }
     }
 
     /// The fault of a row whose record the ledger would refuse.
@@ -237,6 +248,14 @@ fn check_unaltered(rule: &Rule, fields: &Fields) -> Result<(), Fault> {
     Ok(())
 }
 
+fn reason_of(record: &mut Record) -> Option<&mut String> {
+    match record.body.as_mut()? {
+        Body::LicenceSuspended(suspension) => Some(&mut suspension.reason),
+        Body::LicenceRevoked(revocation) => Some(&mut revocation.reason),
+        _ => None,
+    }
+}
+
 /// A suspension or revocation that only names its licence.
 fn end_of(issue: &LicenceIssued, kind: Kind) -> Body {
     let (licence, issuer) = (issue.licence.clone(), issue.issuer.clone());
@@ -283,5 +302,5 @@ fn is_altered(text: &str) -> bool {
         || text.contains("**")
         || text.contains(char::is_control)
         || means_absent(text)
-        || SPREADSHEET_ERRORS.contains(&text)
+        || cells::ERRORS.contains(&text)
 }

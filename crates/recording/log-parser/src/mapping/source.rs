@@ -3,8 +3,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
-use muniment_core::{LeafIndex, record};
+use muniment_core::{LeafIndex, cells, record};
 use serde_json::Value;
 
 use super::condition::Condition;
@@ -16,7 +17,7 @@ use crate::fields::{Fields, items, scalar_text, whole_part};
 use crate::grant::{Allowance, Fit, Grant};
 use crate::rows::Import;
 use crate::spelling::decode_path;
-use crate::target::{EXCHANGE, STATUSES, Slot, Target};
+use crate::target::{AMBIGUOUS, EXCHANGE, QUOTA, REASON, STATUSES, Slot, TRUTHS, Target};
 
 /// One field of the record with its sources; the first one that applies gives the value.
 #[derive(Clone, Debug)]
@@ -85,8 +86,12 @@ pub(crate) struct Notes {
     pub(super) free_text: Option<String>,
     /// The purpose that the record would have under other grants: the caller's text, or its substitute.
     pub(crate) other_purpose: Option<String>,
-    /// A licence's status, one of [`STATUSES`].
-    pub(super) status: Option<i32>,
+    /// One of [`STATUSES`].
+    pub(crate) status: Option<i32>,
+    /// As [`crate::Row::reason`].
+    pub(crate) reason: String,
+    /// Whether a reason was left out. It is only a remark, and must not hold back a revocation.
+    pub(crate) has_lost_reason: bool,
     /// As [`crate::Row::holders`].
     pub(crate) holders: Vec<muniment_core::tag::Person>,
 }
@@ -199,6 +204,7 @@ impl Rule {
         record: &mut Record,
         notes: &mut Notes,
     ) -> Result<(), Fault> {
+        let is_remark = self.target.path == REASON;
         let mut was_absent = false;
         for source in &self.sources {
             if source.when.as_ref().is_some_and(|condition| !condition.matches(fields)) {
@@ -222,12 +228,14 @@ impl Rule {
             match value {
                 Ok(value) => match source.set(self.target, &value, (fields, import), record, notes) {
                     Err(RowFault::NoGrant) if source.optional => was_absent = true,
+                    Err(_) if is_remark => notes.has_lost_reason = true,
                     set => {
                         notes.is_fallback |= was_absent && matches!(source.origin, Origin::Constant(_));
                         return set.map_err(|fault| (source.field(), fault));
                     }
                 },
-                Err((_, RowFault::Missing)) if source.optional => was_absent = true,
+                Err((_, RowFault::Missing)) if source.optional || is_remark => was_absent = true,
+                Err(_) if is_remark => notes.has_lost_reason = true,
                 Err(fault) => return Err(fault),
             }
         }
@@ -363,8 +371,11 @@ impl Source {
             let raw = text(value)?;
             let text = fields.spelling.field(&raw, target.holds_identifier());
             notes.is_respelled |= text != raw;
-            Ok(text.into_owned())
+
+            let has_layout = target.is_prose() && text.contains(char::is_control);
+            Ok(if has_layout { cells::one_line(&text) } else { text.into_owned() })
         };
+        let is_grant = matches!(record.body, Some(Body::AuthorisationGranted(_)));
 
         match target.slot {
             Slot::Text(set) => {
@@ -377,10 +388,12 @@ impl Source {
                 notes.checked = Some(value.as_str().and_then(Checked::parse).unwrap_or_else(unchecked));
             }
             Slot::Texts(set) => {
+                let value = &*self.split(target, value);
                 let items = if value.as_array().is_some_and(Vec::is_empty) { &[] } else { items(value)? };
                 let texts: BTreeSet<_> = items.iter().map(spelled).collect::<Result<_, RowFault>>()?;
                 set(record, texts.into_iter().collect());
             }
+            Slot::Number(set) if target.path == QUOTA && self.field().is_some() => set(record, quota(value)?),
             Slot::Number(set) => set(record, number(value)?),
             Slot::Leaf(set) if matches!(self.origin, Origin::GrantedTo(_)) => {
                 // The provider's grants were too many to load. One of them may fit better, and citing another
@@ -407,21 +420,36 @@ impl Source {
             Slot::Leaf(set) => set(record, LeafIndex(number(value)?)),
             // `persons::tag` fills these, when the rest of the record is known.
             Slot::Tags(_) => {}
-            Slot::Time(set)
-                if matches!(record.body, Some(muniment_core::v1::record::Body::LicenceIssued(_))) =>
-            {
+            Slot::Time(set) if is_grant || matches!(record.body, Some(Body::LicenceIssued(_))) => {
                 set(record, self.time_rule().read_issue(value, (import.now)())?);
             }
             Slot::Time(set) => set(record, self.time_rule().read(value, (import.now)())?),
+            Slot::Start(_) | Slot::End(_) if !is_grant && self.time_rule().lacks_zone() => {
+                return Err(RowFault::NoZone);
+            }
             Slot::Start(set) => set(record, self.time_rule().read_start(value, (import.now)())?),
-            Slot::End(set) => set(record, self.time_rule().read_end(value)?),
+            Slot::End(set) => set(record, self.time_rule().read_end(value, is_grant)?),
             Slot::Choice(names, set) => set(record, self.choice(names, value, fields)?),
             Slot::Status => {
                 let status = self.choice(STATUSES, value, fields).map_err(|_| RowFault::UnknownStatus)?;
+                if is_grant && status == AMBIGUOUS {
+                    return Err(RowFault::UnknownStatus);
+                }
                 notes.status = Some(status);
             }
+            Slot::Reason => notes.reason = cells::one_line(&text(value)?),
         }
         Ok(())
+    }
+
+    /// The list in a cell. A text that only has separators is left to the record's checks.
+    fn split<'a>(&self, target: Target, value: &'a Value) -> Cow<'a, Value> {
+        let is_cell = matches!(self.origin, Origin::Field(_));
+        let parts = Vec::from_iter(value.as_str().filter(|_| is_cell).into_iter().flat_map(cells::list));
+
+        // A comma may be part of an identifier.
+        let are_whole = !target.is_identifier() || parts.iter().all(|part| part.contains(':'));
+        if are_whole && !parts.is_empty() { Cow::Owned(parts.into()) } else { Cow::Borrowed(value) }
     }
 
     fn time_rule(&self) -> Cow<'_, TimeRule> {
@@ -439,8 +467,9 @@ impl Source {
                 let found = exact.or_else(|| values.iter().find(|(value, _)| fields.equals(&text, value)));
                 found.map(|(_, number)| *number)
             }
+            Conversion::Plain | Conversion::Time(_) if names == TRUTHS => cells::truth(&text).map(i32::from),
             Conversion::Plain | Conversion::Time(_) => {
-                names.iter().find(|(name, _)| *name == text).map(|(_, number)| *number)
+                names.iter().find(|(name, _)| name.eq_ignore_ascii_case(&text)).map(|(_, number)| *number)
             }
         };
         found.ok_or(RowFault::NotListed)
@@ -455,6 +484,14 @@ fn text(value: &Value) -> Result<Cow<'_, str>, RowFault> {
     let text = scalar_text(value).ok_or(RowFault::WrongType { expected: "text, a number, true or false" })?;
     let has_lost_character = !text.is_ascii() && text.contains('\u{fffd}');
     if has_lost_character { Err(RowFault::LostCharacter) } else { Ok(text) }
+}
+
+fn quota(value: &Value) -> Result<u64, RowFault> {
+    match cells::whole_number(&text(value)?) {
+        Some(0) => Err(RowFault::ZeroQuota),
+        Some(rows) => Ok(rows),
+        None => Err(RowFault::WrongType { expected: "a whole number" }),
+    }
 }
 
 fn number(value: &Value) -> Result<u64, RowFault> {

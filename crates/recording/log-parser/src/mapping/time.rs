@@ -45,7 +45,7 @@ const LOCAL: &[&str] = &[
     "%Y/%m/%d %H:%M",
 ];
 /// Patterns with only a date.
-const DATES: &[&str] = &["%Y-%m-%d", "%Y/%m/%d"];
+const DATES: &[&str] = &["%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", "%Y年%m月%d日"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Precision {

@@ -18,7 +18,7 @@ impl Rows {
             Format::JsonLines | Format::Json => {
                 matches!(self.fields(), Err(RowFault::NotAnObject { what: UNEXPECTED_END, .. }))
             }
-            Format::Csv if self.mapping.is_for_licences() => self.looks_cut_off(),
+            Format::Csv if self.mapping.is_register() => self.looks_cut_off(),
             Format::Text(_) | Format::Csv => true,
         };
         self.texts.is_open
@@ -34,6 +34,11 @@ impl Rows {
         let has_open_quote = text.iter().filter(|byte| **byte == b'"').count() % 2 == 1;
         if has_open_quote || self.texts.is_garbled || self.fields().is_err() {
             return true;
+        }
+
+        // A person reads a sheet's plan before anything is written.
+        if self.mapping.is_sheet() {
+            return false;
         }
 
         let is_closed_by_quote = text.ends_with(b"\"");

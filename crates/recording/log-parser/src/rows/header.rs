@@ -54,7 +54,7 @@ impl Header {
                 Err(
                     what @ (RowFault::NoColumn
                     | RowFault::MissingColumn { .. }
-                    | RowFault::MissingLicenceColumn { .. }),
+                    | RowFault::MissingRegisterColumn { .. }),
                 ) => titles.push((cells, what)),
                 Err(_) if titles.iter().any(|(_, what)| *what != RowFault::NoColumn) => break,
                 Err(what) if titles.is_empty() || texts.columns().is_some() => {
@@ -122,9 +122,9 @@ impl Header {
             return Err(RowFault::NoColumn);
         }
 
-        // A misspelled column of end dates would make every licence valid permanently.
-        if let Some(name) = lacking.first().filter(|_| mapping.is_for_licences()) {
-            return Err(RowFault::MissingLicenceColumn { name: (*name).clone() });
+        // A misspelled column of end dates would make every licence or grant valid permanently.
+        if let Some(name) = lacking.iter().find(|name| mapping.needs_column(name, &names)) {
+            return Err(RowFault::MissingRegisterColumn { name: (*name).clone() });
         }
 
         let filled =
@@ -163,7 +163,7 @@ impl Header {
 /// column would change the records of rows that were imported before.
 fn comparable(name: impl AsRef<[u8]>, mapping: &Mapping) -> String {
     let name = column_name(name);
-    if mapping.is_for_licences() { name.replace('（', "(").replace('）', ")") } else { name }
+    if mapping.is_register() { name.replace('（', "(").replace('）', ")") } else { name }
 }
 
 fn faulty(file: &str, mapping: &Mapping, cells: &[Vec<u8>], what: RowFault) -> FileError {

@@ -13,6 +13,7 @@ use crate::event;
 use crate::fields::Fields;
 use crate::mapping::{Fault, Format, Mapping, Notes};
 use crate::spelling::Spelling;
+use crate::target::Status;
 
 /// A row's record, with details of how it was made.
 pub(super) struct Reading {
@@ -103,6 +104,8 @@ impl Rows {
             record,
             end,
             holders: notes.holders,
+            status: notes.status.and_then(Status::of),
+            reason: notes.reason,
             earlier_tags: notes.earlier_tags,
             refused_id,
             formers,
@@ -226,7 +229,8 @@ impl Rows {
             let (mut record, mut notes) = mapping.record(fields, &self.import, &mut refused, is_garbled)?;
             record.ledger_id = self.import.ledger_id.0.to_vec();
             record.submitter = self.import.submitter.0;
-            let end = mapping.licence_end(fields, &self.import, &record, &notes)?;
+            mapping.drop_bad_reason(fields, &mut record, &mut notes);
+            let end = mapping.licence_end(fields, &self.import, &record, &mut notes)?;
             event::mark_missing_id(&mut record);
 
             let checked = record::check(&record, None).and_then(|()| {

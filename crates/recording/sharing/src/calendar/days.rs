@@ -90,8 +90,32 @@ fn parse_days(year: i32, typed: &[String]) -> Result<BTreeSet<NaiveDate>> {
             let (first, last) = parse_range(year, range)?;
             days.extend(first.iter_days().take_while(|day| *day <= last));
         }
+        check_weekdays(year, list)?;
     }
     Ok(days)
+}
+
+/// Fails if a remark such as `（周五）` is wrong about its day, as in another year's notice.
+fn check_weekdays(year: i32, list: &str) -> Result<()> {
+    const NAMES: [char; 7] = ['一', '二', '三', '四', '五', '六', '日'];
+
+    for (end, closing) in list.match_indices(['）', ')']) {
+        let Some((_, remark)) = list[..end].rsplit_once(['（', '(']) else { continue };
+        let named =
+            remark.rsplit_once('周').or(remark.rsplit_once("星期")).and_then(|(_, rest)| rest.chars().next());
+        let Some(stated) = NAMES.iter().position(|name| named == Some(*name)) else { continue };
+
+        let before = without_remarks(&list[..end + closing.len()]);
+        let (_, day) = parse_range(year, before.rsplit([',', '，', '、']).next().unwrap_or_default())?;
+        if day.weekday().num_days_from_monday() as usize != stated {
+            let weekday = day.format("%A");
+            return Err(Invalid.because(format!(
+                "{day} is a {weekday}, not 周{}: check that this is the notice for {year}",
+                NAMES[stated]
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Removes a notice's remarks, such as `（农历腊月二十八、周日）`. One with a digit may name a day, so it stays.
@@ -195,6 +219,8 @@ mod tests {
             ("1月28日至4日", "10-10", "ends before it starts"),
             ("2月15日至30日", "10-10", "is no day of 2026"),
             ("10月1日（至7日）", "10-10", "is no day of 2026"),
+            ("10月1日（周五）至7日（周四）", "10-10", "2026-10-01 is a Thursday, not 周五"),
+            ("10月1日（周四）至7日（星期四）", "10-10", "2026-10-07 is a Wednesday, not 周四"),
             ("10-01..10-10", "10-10", "2026-10-10 is both"),
             ("10-01", "10-09", "2026-10-09 is a Friday"),
         ] {

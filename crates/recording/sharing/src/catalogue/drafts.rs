@@ -33,7 +33,7 @@ pub struct Description {
 }
 
 impl Description {
-    fn applied_to(self, entry: CataloguePublished) -> CataloguePublished {
+    pub(crate) fn applied_to(self, entry: CataloguePublished) -> CataloguePublished {
         let mut items: BTreeMap<String, Item> =
             entry.items.into_iter().map(|item| (item.code.clone(), item)).collect();
         for item in self.items {
@@ -105,13 +105,16 @@ impl Sharing<'_> {
         changes: Description,
         removed_items: &[String],
     ) -> Result<Draft> {
-        self.ensure_changeable(entry)?;
         let removed = item_codes(removed_items, std::slice::from_ref(entry), ENTRY_ITEMS_MAX)?;
 
         let mut kept = entry.current.clone();
         kept.items.retain(|item| !removed.contains(&item.code));
 
-        let mut next = changes.applied_to(kept);
+        self.draft_update(entry, changes.applied_to(kept)).await
+    }
+
+    pub(crate) async fn draft_update(&self, entry: &Entry, mut next: CataloguePublished) -> Result<Draft> {
+        self.ensure_changeable(entry)?;
         if next == entry.current {
             return Err(Conflict
                 .coded(RefusalCode::Unchanged, format!("that would change nothing in {}", next.data_set)));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Word;
-use muniment_core::{BureauNumber, spelling};
+use muniment_core::{BureauNumber, Kind, spelling};
 use muniment_proto::v1::ListDossiersRequest;
 
 use super::{Entry, EntryState};
@@ -64,13 +64,38 @@ impl Sharing<'_> {
     /// The readable entries among some codes.
     pub async fn entries_of(&self, codes: &[String]) -> Result<Vec<Entry>> {
         let mut entries = Vec::new();
+        let mut unknown = Vec::new();
 
-        for chunk in codes.chunks(VALUES_MAX) {
+        for code in codes {
+            match self.remembered.lock().get(code) {
+                Some(entry) => entries.extend(entry.clone()),
+                None => unknown.push(code.clone()),
+            }
+        }
+
+        for chunk in unknown.chunks(VALUES_MAX) {
             let request = ListDossiersRequest { data_sets: chunk.to_vec(), ..Default::default() };
             let found = self.entries(request, chunk.len()).await?;
             entries.extend(found.into_iter().filter(|entry| chunk.contains(&entry.current.data_set)));
         }
         Ok(entries)
+    }
+
+    /// Looks up many codes at once, so that later drafts need no call for them.
+    pub(crate) async fn remember_entries(&self, codes: BTreeSet<String>, with_history: bool) -> Result<()> {
+        for chunk in Vec::from_iter(codes).chunks(VALUES_MAX) {
+            let request =
+                ListDossiersRequest { data_sets: chunk.to_vec(), brief: !with_history, ..Default::default() };
+            let dossiers = self.dossiers(Kind::CataloguePublished, request, chunk.len()).await?;
+
+            let mut remembered = self.remembered.lock();
+            remembered.extend(chunk.iter().map(|code| (code.clone(), None)));
+            for dossier in dossiers {
+                let entry = Entry::of(dossier)?;
+                remembered.insert(entry.current.data_set.clone(), Some(entry));
+            }
+        }
+        Ok(())
     }
 
     async fn is_known_but_withheld(&self, code: &str) -> Result<bool> {
@@ -134,7 +159,7 @@ impl Sharing<'_> {
             Some(nearest) => format!("did you mean {}?", self.in_words(nearest)),
             None => "search with `muniment catalogue list WORD`.".to_owned(),
         };
-        let limit = if self.is_catalogue_common().await? {
+        let limit = if self.is_catalogue_common() {
             ""
         } else {
             " Until rules version 5, other bureaus' entries are withheld: give the full code with --unlisted"
@@ -155,7 +180,7 @@ impl Sharing<'_> {
 }
 
 /// The codes that a typed name may stand for, the likeliest first. Never empty.
-pub(super) fn full_codes(typed: &str) -> Result<Vec<String>> {
+pub(crate) fn full_codes(typed: &str) -> Result<Vec<String>> {
     if typed.contains(':') { spellings(typed) } else { spellings(&format!("{DEFAULT_SCHEME}:{typed}")) }
 }
 

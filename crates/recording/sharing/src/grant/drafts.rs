@@ -32,9 +32,7 @@ impl Sharing<'_> {
     /// # Errors
     /// If a name is unknown, the data is not the caller's to grant, or the same grant exists already.
     pub async fn grant(&self, grantee: &str, changes: Changes) -> Result<Draft> {
-        let valid = Some(Period { from_ms: self.now.0, to_ms: 0 });
-        let blank = AuthorisationGranted { grantee: self.party(grantee)?, valid, ..Default::default() };
-        let terms = self.change_terms(blank, changes).await?;
+        let terms = self.new_terms(String::new(), grantee, changes).await?;
 
         let filter = ApplicationFilter {
             applicant: Some(terms.grantee.clone()),
@@ -56,6 +54,19 @@ impl Sharing<'_> {
             draft.warnings.push(Warning::coded(WarningCode::StillWaits, text).about([leaf]));
         }
         Ok(draft)
+    }
+
+    /// Without a grantor, they get the provider of their data sets.
+    pub(crate) async fn new_terms(
+        &self,
+        grantor: String,
+        grantee: &str,
+        changes: Changes,
+    ) -> Result<AuthorisationGranted> {
+        let valid = Some(Period { from_ms: self.now.0, to_ms: 0 });
+        let blank =
+            AuthorisationGranted { grantor, grantee: self.party(grantee)?, valid, ..Default::default() };
+        self.change_terms(blank, changes).await
     }
 
     /// Drafts the next version of a grant's terms, which applies from `effective` or else from now.
@@ -96,7 +107,7 @@ impl Sharing<'_> {
         }
 
         let has_expired = terms.valid.is_some_and(|valid| (1..=grant.now.0).contains(&valid.to_ms));
-        let restarts_count = self.restarts_count(grant, &terms).await?;
+        let restarts_count = self.restarts_count(grant, &terms);
         let amendment = AuthorisationAmended {
             authorisation: Some(Leaf { index: leaf.0 }),
             effective_ms: effective.0,
@@ -122,14 +133,9 @@ impl Sharing<'_> {
     }
 
     /// Whether new terms are a grant's first with a quota, and the rules in force then count from 0.
-    async fn restarts_count(&self, grant: &Grant, terms: &AuthorisationGranted) -> Result<bool> {
+    fn restarts_count(&self, grant: &Grant, terms: &AuthorisationGranted) -> bool {
         let has_had_quota = grant.authorisation.versions.iter().any(|version| version.quota_rows > 0);
-        if has_had_quota || terms.quota_rows == 0 {
-            return Ok(false);
-        }
-
-        let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
-        Ok(rules >= u32::from(RulesVersion::FOLLOW_UP.0))
+        !has_had_quota && terms.quota_rows > 0 && self.rules >= RulesVersion::FOLLOW_UP
     }
 
     /// Drafts a suspension, resumption or revocation, from `effective` or else from when it is recorded.
@@ -142,6 +148,19 @@ impl Sharing<'_> {
         step: Step,
         effective: Option<UnixMillis>,
         reason: String,
+    ) -> Result<Draft> {
+        let parallel =
+            if step == Step::Resume { Vec::new() } else { self.parallel_to(grant.terms()).await? };
+        self.draft_step(grant, (step, effective), reason, &Vec::from_iter(&parallel))
+    }
+
+    /// `parallel` are the grants that give the same grantee any of the same data sets.
+    pub(crate) fn draft_step(
+        &self,
+        grant: &Grant,
+        (step, effective): (Step, Option<UnixMillis>),
+        reason: String,
+        parallel: &[&Grant],
     ) -> Result<Draft> {
         self.ensure_grantor(grant)?;
         ensure_possible(grant, step, effective.map_or(grant.now, |time| time.max(grant.now)))?;
@@ -165,15 +184,21 @@ impl Sharing<'_> {
         if effective.is_some_and(|time| time < grant.now) {
             draft.warnings.push("it takes effect when it is recorded, not earlier".to_owned());
         }
-        if step != Step::Resume {
-            draft
-                .warnings
-                .extend(warn_of_parallel(&self.parallel_to(grant.terms()).await?, Some(grant.leaf())));
-        }
+        draft.warnings.extend(warn_of_parallel(parallel, Some(grant.leaf())));
         Ok(draft)
     }
 
     pub(crate) async fn draft_grant(&self, terms: AuthorisationGranted) -> Result<Draft> {
+        let parallel = self.parallel_to(&terms).await?;
+        self.draft_grant_beside(terms, &Vec::from_iter(&parallel)).await
+    }
+
+    /// `parallel` is as for [`Self::draft_step`].
+    pub(crate) async fn draft_grant_beside(
+        &self,
+        terms: AuthorisationGranted,
+        parallel: &[&Grant],
+    ) -> Result<Draft> {
         if self.is_same_party(&terms.grantor, &terms.grantee) {
             return Err(Invalid.coded(
                 RefusalCode::OwnData,
@@ -182,7 +207,6 @@ impl Sharing<'_> {
         }
 
         // If a command that is run again made a second grant, revoking one would leave the other in force.
-        let parallel = self.parallel_to(&terms).await?;
         if terms.application.is_none()
             && let Some(same) = parallel.iter().find(|known| is_repeated_by(known, &terms))
         {
@@ -196,7 +220,7 @@ impl Sharing<'_> {
         let is_backdated = terms.valid.is_some_and(|valid| valid.from_ms < self.now.0);
         let mut draft = self.draft(Body::AuthorisationGranted(terms));
         draft.warnings.extend(is_backdated.then(|| Warning::coded(WarningCode::Backdated, BACKDATED)));
-        draft.warnings.extend(warn_of_parallel(&parallel, None));
+        draft.warnings.extend(warn_of_parallel(parallel, None));
         Ok(draft)
     }
 
@@ -230,7 +254,7 @@ impl Sharing<'_> {
     }
 }
 
-/// The most applications of which a new grant warns.
+/// The most applications, and the most other grants, of which a draft warns.
 const WARNED_MAX: usize = 20;
 const BACKDATED: &str =
     "it starts in the past. Any earlier use that it covers counts as your bureau's late paperwork";
@@ -249,9 +273,9 @@ fn is_repeated_by(known: &Grant, terms: &AuthorisationGranted) -> bool {
     known.authorisation.revoked_from.is_none() && is_same_period && rest == *terms
 }
 
-fn warn_of_parallel(grants: &[Grant], except: Option<LeafIndex>) -> impl Iterator<Item = Warning> {
+fn warn_of_parallel(grants: &[&Grant], except: Option<LeafIndex>) -> impl Iterator<Item = Warning> {
     let others = grants.iter().filter(move |grant| !grant.has_ended() && Some(grant.leaf()) != except);
-    others.map(|grant| {
+    others.take(WARNED_MAX).map(|grant| {
         let text =
             format!("the grantee also has grant {} for this data, which this does not change", grant.leaf());
         Warning::coded(WarningCode::Parallel, text).about([grant.leaf()])

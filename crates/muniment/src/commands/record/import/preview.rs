@@ -40,7 +40,7 @@ pub(super) async fn run(client: &Client, mut job: Job) -> anyhow::Result<Exit> {
 /// whether a member responded.
 async fn read_ledger_inputs(client: &Client, mapping: &Mapping, import: &mut Import) -> anyhow::Result<bool> {
     if mapping.needs_grants() {
-        return super::read_ledger_inputs(client, mapping, import).await.map(|_| true);
+        return super::read_ledger_inputs(client, mapping, import).await.map(|()| true);
     }
 
     let request = muniment_import::read_rules(client, import);

@@ -1,6 +1,6 @@
-//! The starts and ends of a licence's periods. They may be decades old, or in the future.
+//! The starts and ends of licences and grants. They may be decades old, or in the future.
 
-use chrono::{DateTime, Datelike as _, FixedOffset};
+use chrono::{DateTime, Datelike as _, FixedOffset, NaiveTime};
 use muniment_core::UnixMillis;
 use muniment_core::v1::Time;
 use serde_json::Value;
@@ -21,8 +21,7 @@ const FIRST_YEAR: i32 = 1_920;
 const EARLIEST: UnixMillis = UnixMillis(1);
 
 impl TimeRule {
-    /// Reads a licence's date of issue. A registry can list a licence before that day, and it then counts as
-    /// issued now.
+    /// Reads a date of issue. A register can list something before that day, and it then counts as issued now.
     pub(in crate::mapping) fn read_issue(&self, value: &Value, now: UnixMillis) -> Result<Time, RowFault> {
         let (from, time) = match self.read_any(value) {
             Err(RowFault::OutOfRange { .. }) if self.is_before_1970(value)? => return Ok(Time::at(EARLIEST)),
@@ -50,20 +49,24 @@ impl TimeRule {
         }
     }
 
-    /// The first millisecond after a period, or 0 if it has no end. A day or a month counts to its end.
-    pub(in crate::mapping) fn read_end(&self, value: &Value) -> Result<u64, RowFault> {
+    /// The first millisecond after a period, or 0 if it has no end. A day or a month counts to its end. A grant
+    /// may end at any time of day but a local midnight.
+    pub(in crate::mapping) fn read_end(&self, value: &Value, is_grant: bool) -> Result<u64, RowFault> {
         let text = scalar_text(value).ok_or(RowFault::UnknownEnd)?;
         if self.no_end.iter().any(|no_end| *no_end == text) {
             return Ok(0);
         }
         let is_last_year = || self.parse_text(&text).is_ok_and(|parsed| parsed.time.year() == LAST_YEAR);
+        let is_doubtful = || !is_grant || self.is_local_midnight(text.trim());
         match self.read_bound(value) {
             Ok((LAST_YEAR, _)) => Ok(0),
             Err(RowFault::OutOfRange { .. }) if is_last_year() => Ok(0),
             Err(RowFault::NoTime) => Err(RowFault::UnknownEnd),
             Err(fault) => Err(fault),
             // Exports write the last valid day as `2026-12-31 00:00:00`, which as an instant is a day early.
-            Ok((_, time)) if self.precision.is_none() && time.until_ms < time.from_ms + DAY_MS_MIN => {
+            Ok((_, time))
+                if self.precision.is_none() && time.until_ms < time.from_ms + DAY_MS_MIN && is_doubtful() =>
+            {
                 Err(RowFault::AmbiguousEnd)
             }
             // This is the instant 0, which in a record would mean "no end".
@@ -72,12 +75,19 @@ impl TimeRule {
         }
     }
 
+    /// Whether a text has the time 00:00 and no offset.
+    fn is_local_midnight(&self, text: &str) -> bool {
+        let is_local = matches!(Self { zone: None, ..self.clone() }.parse_text(text), Err(RowFault::NoZone));
+        is_local && self.parse_text(text).is_ok_and(|parsed| parsed.time.time() == NaiveTime::MIN)
+    }
+
+    /// Whether it reads days without saying where. A registry's days need not begin at midnight UTC.
+    pub(in crate::mapping) const fn lacks_zone(&self) -> bool {
+        self.zone.is_none() && matches!(self.precision, Some(Precision::Day | Precision::Month))
+    }
+
     /// Returns a time with its year.
     fn read_bound(&self, value: &Value) -> Result<(i32, Time), RowFault> {
-        // Require a zone, because the registry's days need not begin at midnight UTC.
-        if self.zone.is_none() && matches!(self.precision, Some(Precision::Day | Precision::Month)) {
-            return Err(RowFault::NoZone);
-        }
         let (from, time) = self.read_any(value)?;
         self.check_likely(from)?;
         Ok((from.year(), time))

@@ -7,7 +7,7 @@ const ZONE_DIRS: [&str; 4] =
     ["/usr/share/zoneinfo", "/share/zoneinfo", "/etc/zoneinfo", "/usr/share/lib/zoneinfo"];
 
 /// Checks that `TZ`, if set, is a known time zone. The error has the value and a remedy.
-pub(crate) fn check_known() -> Result<(), String> {
+pub fn check_known() -> Result<(), String> {
     let zone = std::env::var_os("TZ").unwrap_or_default();
     if zone.to_str().is_some_and(is_known) {
         return Ok(());

@@ -1,35 +1,43 @@
-//! Reads the times that people type, in options and in JSON.
+//! Reads the times that people type, in options, cells and JSON.
+
+mod zone;
 
 use std::vec::IntoIter;
 
 use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, NaiveTime};
 use muniment_core::UnixMillis;
 
-use crate::commands::zone;
+pub use self::zone::check_known as check_zone;
 
 /// The end of the year 9999. No record can have a later time.
 const TIME_MAX_MS: u64 = 253_402_300_799_999;
 const DAY_FORMATS: &[&str] = &["%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", "%Y年%m月%d日"];
-const LOCAL_FORMATS: &[&str] =
-    &["%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M"];
+const LOCAL_FORMATS: &[&str] = &[
+    "%Y-%m-%d %H:%M:%S",
+    "%Y-%m-%dT%H:%M:%S",
+    "%Y-%m-%d %H:%M",
+    "%Y-%m-%dT%H:%M",
+    "%Y/%m/%d %H:%M:%S",
+    "%Y/%m/%d %H:%M",
+];
 
 /// Parses a period's start. An ambiguous local time means its first occurrence, so that nothing is left out.
-pub(crate) fn first_time(text: &str) -> Result<UnixMillis, String> {
+pub fn first_time(text: &str) -> Result<UnixMillis, String> {
     time(text, Iterator::min)
 }
 
 /// Parses the end of a period. An ambiguous local time means its second occurrence.
-pub(crate) fn last_time(text: &str) -> Result<UnixMillis, String> {
+pub fn last_time(text: &str) -> Result<UnixMillis, String> {
     time(text, Iterator::max)
 }
 
 /// Parses an instant: as a period's start, or in milliseconds since 1970.
-pub(crate) fn instant(text: &str) -> Result<UnixMillis, String> {
+pub fn instant(text: &str) -> Result<UnixMillis, String> {
     if text.parse::<u64>().is_ok() { exact_time(text) } else { first_time(text) }
 }
 
 /// Parses a deadline. A day means its last second.
-pub(crate) fn deadline(text: &str) -> Result<UnixMillis, String> {
+pub fn deadline(text: &str) -> Result<UnixMillis, String> {
     let expected = || "expected a day or a time, such as 2027-01-15 or 2027-01-15T17:00:00+08:00".to_owned();
     match NaiveDate::parse_from_str(text, "%Y-%m-%d") {
         Ok(day) => last_time(&format!("{day} 23:59:59")),
@@ -40,7 +48,7 @@ pub(crate) fn deadline(text: &str) -> Result<UnixMillis, String> {
 }
 
 /// Parses the first day of a validity, or a time.
-pub(crate) fn validity_start(text: &str) -> Result<UnixMillis, String> {
+pub fn validity_start(text: &str) -> Result<UnixMillis, String> {
     match day(text)? {
         Some(first) => first_time(&first.to_string()),
         None => first_time(text.trim()),
@@ -48,7 +56,7 @@ pub(crate) fn validity_start(text: &str) -> Result<UnixMillis, String> {
 }
 
 /// Parses the last day of a validity, or a time. Returns the exclusive end.
-pub(crate) fn validity_end(text: &str) -> Result<UnixMillis, String> {
+pub fn validity_end(text: &str) -> Result<UnixMillis, String> {
     match day(text)? {
         // Not the next day's midnight, which summer time can skip.
         Some(last) => Ok(UnixMillis((last_time(&format!("{last} 23:59:59"))?.0 + 1_000).min(TIME_MAX_MS))),
@@ -57,7 +65,7 @@ pub(crate) fn validity_end(text: &str) -> Result<UnixMillis, String> {
 }
 
 /// Parses the time of a review. A day means its last moment.
-pub(crate) fn review_time(text: &str) -> Result<UnixMillis, String> {
+pub fn review_time(text: &str) -> Result<UnixMillis, String> {
     match day(text) {
         Ok(Some(_)) => Ok(UnixMillis(validity_end(text)?.0 - 1)),
         Ok(None) | Err(_) => first_time(text),
@@ -76,7 +84,7 @@ fn day(text: &str) -> Result<Option<NaiveDate>, String> {
 }
 
 /// Reads a record's time: milliseconds since 1970, or RFC 3339. It never depends on this machine's zone.
-pub(crate) fn exact_time(text: &str) -> Result<UnixMillis, String> {
+pub fn exact_time(text: &str) -> Result<UnixMillis, String> {
     let Ok(number) = text.parse::<u64>() else {
         let found = zoned(text).and_then(|ms| u64::try_from(ms).ok()).map(UnixMillis);
         let expected =

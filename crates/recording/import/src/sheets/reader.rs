@@ -1,0 +1,176 @@
+//! Reads the rows of a sheet, as a list has them or through a mapping.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use muniment_core::v1::record::Body;
+use muniment_log_parser::{Import, IntakeError, Mapping, Position, RowError, Rows, Status, Table};
+use muniment_reader::grant::GrantState;
+use muniment_sharing::Sharing;
+use muniment_sharing::sheet::{Row, catalogue, grants};
+
+use crate::reader::{Source, no_rows_message};
+use crate::register::Origin;
+use crate::{ImportError, Observer, Report};
+
+/// The most rows of one import. All are held in memory.
+const ROWS_MAX: usize = 500_000;
+
+const NOT_A_LIST: &str = "Without --mapping, the file must have the columns that `muniment catalogue list -o csv` or \
+     `muniment authorisation list -o csv` writes";
+
+/// What a sheet lists.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Register {
+    Catalogue,
+    Grants,
+}
+
+pub(super) struct Reader<'a> {
+    sharing: &'a Sharing<'a>,
+    observer: &'a dyn Observer,
+    /// `None` before the first row or header.
+    pub(super) register: Option<Register>,
+    pub(super) origins: Vec<Origin>,
+    pub(super) rows: Vec<Row>,
+    pub(super) report: Report,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(sharing: &'a Sharing<'a>, observer: &'a dyn Observer) -> Self {
+        Self {
+            sharing,
+            observer,
+            register: None,
+            origins: Vec::new(),
+            rows: Vec::new(),
+            report: Report::default(),
+        }
+    }
+
+    pub(super) fn read_list(&mut self, file: &Path) -> Result<(), ImportError> {
+        let unusable =
+            |what: &dyn std::fmt::Display| ImportError::Unusable(format!("{}: {what}", file.display()));
+
+        let bytes = Table::bytes_of(file).map_err(|error| unusable(&error))?;
+        let table = Table::find(&bytes, "state").map_err(|fault| unusable(&fault))?;
+        let table = table.ok_or_else(|| unusable(&format_args!("it has no column `state`. {NOT_A_LIST}")))?;
+        if !table.is_unicode {
+            return Err(unusable(&format_args!("{}, or as .xlsx", Table::NOT_UNICODE)));
+        }
+        let positions = self.positions(&table).map_err(|fault| unusable(&fault))?;
+
+        let source = Arc::new(Source { file: file.to_owned(), header: Vec::new(), is_container_log: false });
+        for (line, mut cells) in table.rows() {
+            let at = Position { line: line as u64, events_before: 0 };
+
+            // An absent cell would mean "no limit".
+            if positions.iter().any(|position| *position >= cells.len()) {
+                let counts = format!("{} cells, and the header {}", cells.len(), table.columns.len());
+                self.reject(&format_args!(
+                    "{}: {at}: it has {counts}: add the missing ones",
+                    file.display()
+                ))?;
+                continue;
+            }
+
+            let cells = positions.iter().map(|position| Some(std::mem::take(&mut cells[*position])));
+            self.add(&source, at, Row { cells: cells.collect(), ..Row::default() })?;
+        }
+        Ok(())
+    }
+
+    /// Where a table has each of its list's columns. A renamed one would lose a limit or a revocation.
+    fn positions(&mut self, table: &Table) -> Result<Vec<usize>, String> {
+        let has_grants = table.column("grantee")?.or(table.column("data_sets")?).is_some();
+        let (register, columns) = if has_grants {
+            (Register::Grants, grants::COLUMNS)
+        } else {
+            (Register::Catalogue, catalogue::COLUMNS)
+        };
+
+        let position = |name: &&str| {
+            table.column(name)?.ok_or_else(|| format!("it has no column `{name}`. {NOT_A_LIST}"))
+        };
+        let positions = columns.iter().map(position).collect::<Result<_, _>>()?;
+
+        if *self.register.get_or_insert(register) != register {
+            return Err("import the catalogue first, and then the grants".to_owned());
+        }
+        Ok(positions)
+    }
+
+    pub(super) fn read_mapped(
+        &mut self,
+        file: &Path,
+        mapping: &Mapping,
+        import: &Import,
+    ) -> Result<(), ImportError> {
+        let mut rows = Rows::open(file, mapping, import.clone())?.growing(true);
+        let source = Source::new(file, &rows);
+
+        for row in rows.by_ref() {
+            match row {
+                Ok(row) if row.is_unfinished => {
+                    self.reject(&RowError::unfinished(&file.display().to_string(), row.at))?
+                }
+                Ok(muniment_log_parser::Row { unwritable: Some(error), .. }) => self.reject(&error)?,
+                Ok(row) => {
+                    let at = row.at;
+                    let row = self.row_of(row, mapping);
+                    self.add(&source, at, row)?;
+                }
+                Err(IntakeError::Row(error)) => self.reject(&error)?,
+                Err(IntakeError::File(error)) => return Err(error.into()),
+            }
+        }
+
+        self.report.counts.add_file(&rows);
+        rows.warnings().iter().try_for_each(|warning| self.observer.note(warning))?;
+        no_rows_message(file, &rows).map_or(Ok(()), |what| Err(ImportError::Unusable(what)))
+    }
+
+    fn row_of(&mut self, row: muniment_log_parser::Row, mapping: &Mapping) -> Row {
+        let fills = |field: &str| mapping.fills(field);
+        let state = match row.status {
+            None | Some(Status::Valid) => GrantState::InForce,
+            Some(Status::Expired) => GrantState::Expired,
+            Some(Status::Suspended) => GrantState::Suspended,
+            Some(Status::Revoked) => GrantState::Revoked,
+        };
+
+        let (register, cells) = match &row.record.body {
+            Some(Body::CataloguePublished(entry)) => {
+                (Register::Catalogue, catalogue::mapped(self.sharing, entry, fills))
+            }
+            Some(Body::AuthorisationGranted(terms)) => {
+                (Register::Grants, grants::mapped(terms, (state, &row.reason), fills))
+            }
+            _ => unreachable!("a sheet's mapping makes entries or grants"),
+        };
+        self.register = Some(register);
+
+        let formers = row.formers.into_iter().filter_map(|former| former.record.body).collect();
+        Row { place: String::new(), cells, mapped: Some(Box::new(row.record)), formers }
+    }
+
+    fn add(&mut self, source: &Arc<Source>, at: Position, row: Row) -> Result<(), ImportError> {
+        if self.rows.len() == ROWS_MAX {
+            let file = source.file.display();
+            return Err(ImportError::Unusable(format!(
+                "{file}: there are over {ROWS_MAX} rows: import them in parts"
+            )));
+        }
+
+        self.report.counts.rows += 1;
+        self.rows.push(Row { place: at.to_string(), ..row });
+        self.origins.push(Origin { source: Arc::clone(source), at, text: None });
+        Ok(())
+    }
+
+    fn reject(&mut self, why: &dyn std::fmt::Display) -> Result<(), ImportError> {
+        self.report.counts.rows += 1;
+        self.report.unreadable += 1;
+        Ok(self.observer.note(&why.to_string())?)
+    }
+}

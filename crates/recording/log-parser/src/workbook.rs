@@ -1,0 +1,156 @@
+//! Turns an `.xlsx` workbook into CSV text, with one line for each row of its sheet.
+//!
+//! A cell gives its value, not what its format shows. The limits are in `docs/reference/limits.md`.
+
+mod text;
+
+use std::fs::File;
+use std::io::{self, BufReader, ErrorKind, Read as _};
+use std::os::unix::fs::FileExt as _;
+
+use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxError};
+use zip::ZipArchive;
+
+use self::text::Text;
+
+const MIB: u64 = 1024 * 1024;
+/// The most bytes of a sheet's file, and of a workbook's text.
+pub(crate) const BYTES_MAX: u64 = 128 * MIB;
+/// The most bytes of all of a workbook's parts, unpacked.
+const UNPACKED_BYTES_MAX: u64 = 256 * MIB;
+const PARTS_MAX: usize = 10_000;
+/// The folders of the parts that are streamed or never read.
+const STREAMED: [&str; 5] = ["worksheets/", "pivotcache/", "media/", "drawings/", "calcchain"];
+
+type Workbook<'a> = Xlsx<BufReader<&'a File>>;
+
+/// Whether a file begins as a workbook does.
+pub(crate) fn is_workbook(file: &File) -> bool {
+    let mut start = [0; 4];
+    file.read_exact_at(&mut start, 0).is_ok() && start == *b"PK\x03\x04"
+}
+
+/// The text of the workbook's only visible sheet that has values. It is UTF-8 with a byte order mark.
+pub(crate) fn to_csv(file: &File) -> io::Result<Vec<u8>> {
+    check_sizes(file)?;
+
+    let mut workbook = Workbook::new(BufReader::new(file)).map_err(unreadable)?;
+    let name = only_sheet(&mut workbook)?;
+    let mut text = Text::new(workbook.merge_cells_by_sheet_name(&name).map_err(unreadable)?);
+
+    let mut cells = workbook.worksheet_cells_reader(&name).map_err(unreadable)?;
+    while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(unreadable)? {
+        match cell.value {
+            // The program that wrote the formula has not computed it. As an empty cell, it would mean "no limit".
+            DataRef::Empty if cell.formula.is_some() => text.add(cell.pos, "#N/A")?,
+            DataRef::Empty => {}
+            value => text.add(cell.pos, &shown(value))?,
+        }
+    }
+    text.finish()
+}
+
+/// Refuses a workbook that would take too much time or memory. Parts may misstate their size, so they are unpacked.
+fn check_sizes(file: &File) -> io::Result<()> {
+    if file.metadata()?.len() > BYTES_MAX {
+        return Err(too_large(format_args!("it has over {} MiB", BYTES_MAX / MIB)));
+    }
+
+    let mut archive = ZipArchive::new(BufReader::new(file)).map_err(unreadable)?;
+    if archive.len() > PARTS_MAX {
+        return Err(too_large(format_args!("it has over {PARTS_MAX} parts")));
+    }
+
+    let mut left = UNPACKED_BYTES_MAX;
+    for index in 0..archive.len() {
+        let part = archive.by_index(index).map_err(unreadable)?;
+        let most = bytes_max(&String::from_utf8_lossy(part.name_raw()).to_lowercase()).min(left);
+
+        let stated = part.size();
+        let is_too_large = stated > most
+            || io::copy(&mut part.take(stated + 1), &mut io::sink()).map_err(unreadable)? > stated;
+        if is_too_large {
+            return Err(too_large("its content is too large once it is unpacked"));
+        }
+        left -= stated;
+    }
+    Ok(())
+}
+
+/// The most bytes of one part. Texts and styles are held in memory, where they take many times their size.
+fn bytes_max(name: &str) -> u64 {
+    if name.ends_with("sharedstrings.xml") {
+        32 * MIB
+    } else if STREAMED.iter().any(|folder| name.contains(folder)) && !name.ends_with("styles.xml") {
+        UNPACKED_BYTES_MAX
+    } else {
+        2 * MIB
+    }
+}
+
+fn only_sheet(workbook: &mut Workbook<'_>) -> io::Result<String> {
+    let mut filled = Vec::new();
+
+    for sheet in workbook.sheets_metadata().to_vec() {
+        let is_shown = sheet.visible == SheetVisible::Visible && sheet.typ == SheetType::WorkSheet;
+        if is_shown && has_values(workbook, &sheet.name).map_err(unreadable)? {
+            filled.push(sheet.name);
+        }
+
+        if let [one, other] = &filled[..] {
+            return Err(refusal(format_args!(
+                "the sheets {one:?} and {other:?} both have values; hide all sheets but the one to import"
+            )));
+        }
+    }
+    filled.pop().ok_or_else(|| refusal("no visible sheet has values; check that this is the right workbook"))
+}
+
+fn has_values(workbook: &mut Workbook<'_>, sheet: &str) -> Result<bool, XlsxError> {
+    let mut cells = workbook.worksheet_cells_reader(sheet)?;
+
+    while let Some(cell) = cells.next_cell()? {
+        if *cell.get_value() != DataRef::Empty {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn shown(value: DataRef<'_>) -> String {
+    /// Spreadsheets keep 15 digits. A longer number is shown as rounded, so that nobody takes it for an ID.
+    const EXACT_BELOW: f64 = 1e15;
+
+    match value {
+        DataRef::Empty => String::new(),
+        DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => text,
+        DataRef::SharedString(text) => text.to_owned(),
+        DataRef::Bool(truth) => truth.to_string(),
+        DataRef::Int(number) => number.to_string(),
+        DataRef::Float(number) if number.abs() < EXACT_BELOW => number.to_string(),
+        DataRef::Float(number) => format!("{number:.5E}").replace('E', "E+"),
+        DataRef::Error(_) => "#N/A".to_owned(),
+        DataRef::DateTime(time) => match time.to_ymd_hms_milli() {
+            (year, month, day, 0, 0, 0, 0) => format!("{year:04}-{month:02}-{day:02}"),
+            (year, month, day, hour, minute, second, _) => {
+                format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
+            }
+        },
+    }
+}
+
+fn refusal(what: impl std::fmt::Display) -> io::Error {
+    io::Error::new(ErrorKind::Unsupported, what.to_string())
+}
+
+fn too_large(what: impl std::fmt::Display) -> io::Error {
+    refusal(format_args!(
+        "{what}; remove what the import does not need, or split the rows over several workbooks"
+    ))
+}
+
+fn unreadable(error: impl std::fmt::Display) -> io::Error {
+    refusal(format_args!(
+        "a zip archive that is no readable .xlsx workbook ({error}); extract it, or save the sheet as .xlsx"
+    ))
+}
