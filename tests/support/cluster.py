@@ -1,7 +1,5 @@
 """Members and replicas as processes on loopback, driven through the command line alone."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -13,14 +11,11 @@ import tempfile
 import threading
 import time
 import unittest
+import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
-from typing import IO, TYPE_CHECKING, Any, NamedTuple
-
-if TYPE_CHECKING:
-    # Python 3.10 lacks it.
-    from typing import Self
+from typing import IO, Any, NamedTuple, Self
 
 # The founders.
 BUREAUS = ("hefei", "bozhou", "wuhu")
@@ -333,8 +328,13 @@ class Cluster:
         self.kill(*self.members)
 
     def http(self, bureau: str, path: str) -> str:
-        with _WITHOUT_PROXY.open(f"http://{self.addresses[bureau]['internal']}{path}", timeout=10) as response:
-            return str(response.read().decode())
+        try:
+            with _WITHOUT_PROXY.open(f"http://{self.addresses[bureau]['internal']}{path}", timeout=10) as response:
+                return str(response.read().decode())
+        except urllib.error.HTTPError as error:
+            # It owns the open response.
+            error.close()
+            raise
 
     def muniment(
         self, context: str, *arguments: str | Path, stdin: str = "", code: int | None = 0, programs: Path | None = None
