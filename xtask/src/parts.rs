@@ -84,7 +84,7 @@ pub(crate) const PARTS: &[Part] = &[
     part("kills", rust::kills, "one test of `rust-alone`: killed members lose nothing").local(&[NEXTEST]),
     part("rust-cli", rust::cli, "the command line against real members")
         .local(&[NEXTEST, "SeaweedFS"])
-        .system(&["restic", "faketime"]),
+        .system(&["restic", "faketime", "LibreOffice"]),
     part("soak", rust::soak, "long repetitions of the simulation, seeded traffic, kills and power cuts")
         .local(&[NEXTEST]),
     part("object-store", object_store::test, "members with their state on disk, under kills and damage"),

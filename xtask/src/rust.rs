@@ -74,7 +74,8 @@ pub(crate) fn kills(root: &Path) -> Outcome {
 /// The process tests of the command line.
 pub(crate) fn cli(root: &Path) -> Outcome {
     // The tests that need these fail or say SKIPPED by themselves.
-    for installed in [tools::storage(root), tools::debian_packages(&[("faketime", "faketime")], "faketime")] {
+    let packages = [("faketime", "faketime"), ("soffice", "libreoffice-calc-nogui")];
+    for installed in [tools::storage(root), tools::debian_packages(&packages, "faketime and LibreOffice")] {
         installed.unwrap_or_else(|error| println!("{error}"));
     }
 

@@ -45,7 +45,8 @@ class Registry:
             for kind in ["licence_issued", "licence_revoked"][: 1 + (status == REVOKED)]:
                 self.change(licence, kind)
         guide = re.findall(r'(?s)```toml\n(name = "licence-registry".*?)```', (ROOT / "docs/import.md").read_text())
-        (ledger.home / "registry.toml").write_text(guide[0].replace("bureau:hefei", ISSUER))
+        mapping = guide[0].replace("bureau:hefei", ISSUER).replace("permit-serial:", "licence:")
+        (ledger.home / "registry.toml").write_text(mapping)
 
     def change(self, licence: str, kind: str, **cells: str) -> None:
         with self._lock:

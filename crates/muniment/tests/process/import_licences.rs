@@ -4,6 +4,7 @@ mod mistakes;
 mod model;
 mod nameless;
 mod nights;
+mod numbers;
 mod terms;
 
 use std::fs;
@@ -24,7 +25,12 @@ const SUSPENDED: &str = "长期,暂扣,2025-01-01,2999-01-01,";
 /// 2025-06-30 ends at this time in China.
 const JUNE_ENDS_MS: u64 = 1_751_299_200_000;
 
+/// The guide's mapping, with the scheme that commands give a plain number.
 fn mapping() -> &'static str {
+    mapping_in_guide().replace("permit-serial:", "licence:").leak()
+}
+
+fn mapping_in_guide() -> &'static str {
     let guide = include_str!("../../../../docs/import.md");
     let example = guide.split("```toml\n").find(|text| text.starts_with("name = \"licence-registry\""));
     example.unwrap().split("```").next().unwrap()

@@ -31,7 +31,7 @@ grantor = { constant = "bureau:hefei" }
 grantee = { field = "consumer" }
 data_sets = { template = "dataset:{path}" }
 purposes = { field = "purpose" }
-valid.from = { constant = "2020-01-01T00:00:00Z" }
+valid.from = { field = "from" }
 valid.to = { field = "until", unlikely = true }"#;
 const ACCESSES: &str = r#"kind = "access_executed"
 [body]
@@ -151,7 +151,8 @@ impl<'a> Traffic<'a> {
         fs::write(self.ledger.dir.join("log"), &log).unwrap();
         fs::write(self.ledger.dir.join("m.toml"), format!("name = \"t\"\n{keys}\n{body}\n{envelope}"))
             .unwrap();
-        let imported = run(self.ledger, "hefei", "record import log --mapping m.toml -o json");
+        let imported =
+            run(self.ledger, "hefei", "record import log --mapping m.toml --yes --unlisted -o json");
         assert_eq!(imported.code, 0, "seed {}: {}\n{log}", self.seed, imported.stderr);
         json(&imported)
     }
@@ -163,7 +164,9 @@ impl<'a> Traffic<'a> {
         let format = self.one_of(&FORMATS);
         self.import(format, CATALOGUE, &entries);
         let mut leaves = Vec::new();
-        for until in ["2099-01-01T00:00:00Z", "2021-01-01T00:00:00Z", "2098-01-01T00:00:00Z"] {
+        let mut sheet = Vec::new();
+        for (from, until) in [(2018, 2099), (2019, 2021), (2020, 2098)] {
+            let [from, until] = &[from, until].map(|year| format!("{year}-01-01T00:00:00Z"));
             let mut grants = Vec::new();
             for names in self.consumers.clone() {
                 for path in &self.data_sets.clone()[..3] {
@@ -173,6 +176,7 @@ impl<'a> Traffic<'a> {
                             ("consumer", &*consumer),
                             ("path", path),
                             ("purpose", purpose),
+                            ("from", from),
                             ("until", until),
                         ];
                         grants.push(row(now_ms(), &values));
@@ -184,7 +188,8 @@ impl<'a> Traffic<'a> {
                 grants = grants.chunks(6).map(|own| self.one_of(own)).collect();
             }
             let format = self.one_of(&FORMATS);
-            let summary = self.import(format, GRANTS, &grants);
+            sheet.extend(grants);
+            let summary = self.import(format, GRANTS, &sheet);
             leaves =
                 (summary["first_leaf"].as_u64().unwrap()..=summary["last_leaf"].as_u64().unwrap()).collect();
         }

@@ -54,7 +54,12 @@ impl Clerk {
     fn import(&self, rows: &str) -> Ended {
         let mut examples = include_str!("../../../../docs/import.md").split("```toml\n");
         let example = examples.find(|text| text.starts_with("name = \"licence-registry\"")).unwrap();
-        let mapping = example.split("```").next().unwrap().replace("hefei", "bozhou");
+        let mapping = example
+            .split("```")
+            .next()
+            .unwrap()
+            .replace("hefei", "bozhou")
+            .replace("permit-serial:", "licence:");
         fs::write(self.0.at("registry.toml"), mapping).unwrap();
 
         let header = "number,type,holder,document,issued,expires,status,status_from,status_to,reason";

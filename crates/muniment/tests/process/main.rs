@@ -68,6 +68,7 @@ mod sample;
 mod samples;
 mod setup;
 mod sharing;
+mod sheets;
 mod small_reads;
 mod store;
 mod tags;

@@ -10,7 +10,8 @@ use crate::queries::run;
 
 /// Imports the file `rows`. Returns how many records were appended, present, flagged, and bad or refused.
 fn import(ledger: &Ledger, mapping: &str) -> [u64; 4] {
-    let report = json(&run(ledger, "hefei", &format!("record import rows --mapping nhs-{mapping} -o json")));
+    let line = format!("record import rows --mapping nhs-{mapping} --yes --unlisted -o json");
+    let report = json(&run(ledger, "hefei", &line));
     let count = |name: &str| report[name].as_u64().unwrap();
     [count("appended"), count("duplicates"), count("flagged"), count("bad_rows") + count("refused")]
 }
@@ -69,8 +70,11 @@ fn a_register_is_recorded_once_however_it_grows() {
     unnamed["datasets"][1] = json!({});
     rows.extend([agreement("two", "2019-01-01", &["a", "c"]), unnamed, agreement("none", "2020-01-01", &[])]);
     write(&rows);
-    assert_eq!(import(&ledger, "catalogue"), [1, 4, 0, 2]);
-    assert_eq!(import(&ledger, "agreements"), [1, 1, 0, 2]);
+    assert_eq!(import(&ledger, "catalogue"), [0, 4, 0, 2], "a rejected row holds back the others");
+
+    write(&rows[..5]);
+    assert_eq!(import(&ledger, "catalogue"), [1, 4, 0, 0]);
+    assert_eq!(import(&ledger, "agreements"), [1, 1, 0, 0]);
     assert_eq!(
         import(&ledger, "releases"),
         [0, 3, 0, 0],

@@ -1,6 +1,6 @@
 //! Turns an `.xlsx` workbook into CSV text, with one line for each row of its sheet.
 //!
-//! A cell gives its value, not what its format shows. The limits are in `docs/reference/limits.md`.
+//! A cell gives its value, not what its format shows. The limits are in `docs/reference/sheets.md`.
 
 mod text;
 

@@ -61,7 +61,7 @@ fn with(mut row: Value, field: &str, value: impl Into<Value>) -> Value {
 fn import(bureaus: &Bureaus, code: &str, how: &str, rows: &[Value]) -> Ended {
     let lines: Vec<String> = rows.iter().map(|row| format!("{row}\n")).collect();
     fs::write(bureaus.at("rows"), lines.concat()).unwrap();
-    bureaus.admin(code, &format!("muniment record import rows -o json --mapping {how}"))
+    bureaus.admin(code, &format!("muniment record import rows --yes --unlisted -o json --mapping {how}"))
 }
 
 /// Imports one new row, and returns its leaf.
@@ -100,9 +100,12 @@ fn the_new_owner_of_a_name_finds_its_register_present_and_cites_its_grants() {
     assign(&bureaus, "hefei", "org:w*");
 
     for mapping in ["catalogue.toml", "grants.toml"] {
-        for code in ["hefei", "wuhu"] {
-            assert_eq!(counts(&import(&bureaus, code, mapping, &rows).expect_code(0), WRITTEN), [0, 1]);
-        }
+        assert_eq!(counts(&import(&bureaus, "hefei", mapping, &rows).expect_code(0), WRITTEN), [0, 1]);
+        assert_eq!(
+            counts(&import(&bureaus, "wuhu", mapping, &rows), WRITTEN),
+            [0, 0],
+            "they are no longer Wuhu's"
+        );
     }
     assert_eq!(cited(&bureaus, "hefei", &rows[0]), (Some(grant), json!([])));
     append(&bureaus, "hefei", "grants.toml", &row("org:ward", "org:school"));
@@ -113,8 +116,12 @@ fn the_former_holder_of_a_grant_cites_by_its_state_or_rejects_new_rows() {
     let bureaus = bootstrap("");
     append(&bureaus, "wuhu", "catalogue.toml", &row("org:clinic", ""));
     let [readable, hidden] = ["bureau:wuhu", "org:insurer"].map(|grantee| {
+        let mut sheet = Vec::new();
         ["2020-01-01", "2021-01-01"].map(|from| {
-            append(&bureaus, "wuhu", "grants.toml", &with(row("org:clinic", grantee), "from", from))
+            sheet.push(with(row("org:clinic", grantee), "from", from));
+            json(&import(&bureaus, "wuhu", "grants.toml", &sheet).expect_code(0))["last_leaf"]
+                .as_u64()
+                .unwrap()
         })
     });
     let access = |id: Option<&str>| with(row("org:clinic", "org:insurer"), "id", id);

@@ -1,0 +1,306 @@
+//! Importing a catalogue or grants, as a list has them or through a mapping.
+
+mod histories;
+mod mapped;
+mod workbooks;
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::{Command, Stdio};
+
+use serde_json::{Value, json};
+
+use crate::ledger::{Ledger, json, munimentd};
+use crate::muniment::{Ended, ended};
+
+const GRANTS: &str =
+    "leaf,state,grantor,grantee,data_sets,from,to,items,purposes,quota,processor,onward,basis,reason";
+const CATALOGUE: &str = "data_set,provider,state,sharing,title,condition,items,modes,personal_data,reason";
+
+/// Hefei, with the data set `births`, in Anhui's time zone.
+struct Clerk(Ledger);
+
+impl Clerk {
+    fn new() -> Self {
+        Self::among("2")
+    }
+
+    fn among(members: &str) -> Self {
+        let clerk = Self(Ledger::of_members(members));
+        clerk.ok("catalogue publish births --title 出生 --item date=日期 --item place");
+        clerk
+    }
+
+    fn command(&self, bureau: &str, line: &str) -> Command {
+        let mut command = self.0.command(bureau);
+        command.args(line.split_whitespace()).env("TZ", "CST-8").current_dir(&self.0.dir);
+        command
+    }
+
+    fn run(&self, line: &str) -> Ended {
+        ended(&mut self.command("hefei", line))
+    }
+
+    fn ok(&self, line: &str) -> String {
+        self.run(line).expect_code(0).stdout
+    }
+
+    fn write(&self, file: &str, text: impl AsRef<[u8]>) {
+        fs::write(self.0.dir.join(file), text).unwrap();
+    }
+
+    fn import(&self, text: &str, options: &str) -> Ended {
+        self.write("sheet.csv", text);
+        self.run(&format!("record import sheet.csv {options}"))
+    }
+
+    /// The plan's steps, without their rows and warnings.
+    fn plan(&self, text: &str, options: &str) -> Vec<Value> {
+        let planned = json(&self.import(text, &format!("{options} --dry-run -o json")).expect_code(0));
+        let step = |step: &Value| json!([step["action"], step["subject"], step["values"]]);
+        planned["plan"].as_array().unwrap().iter().map(step).collect()
+    }
+
+    fn grants(&self) -> String {
+        self.ok("authorisation list -o csv")
+    }
+
+    /// The flags of Bozhou's use of `births`.
+    fn flags(&self, options: &str) -> Value {
+        let check = format!("access check --data-set births {options} -o json");
+        json(&ended(&mut self.command("bozhou", &check)))["flags"].clone()
+    }
+}
+
+#[track_caller]
+fn assert_has(text: &str, expected: &str) {
+    assert!(text.contains(expected), "{expected}\n{text}");
+}
+
+#[test]
+fn the_guide_s_weekly_routine_runs() {
+    let clerk = Clerk::new();
+    clerk.ok("authorisation grant --to bozhou --data-set births --purpose care --until 2098-12-31");
+
+    let guide = include_str!("../../../../docs/sharing.md");
+    let step = |label: &str| {
+        guide.split_once(&format!("```sh {label}\n")).unwrap().1.split_once("\n   ```").unwrap().0
+    };
+    let edit = "sed -i s/2098-12-31T16:00:00.000Z/2099-06-30/ grants.csv";
+    let script = [step("export"), edit, &format!("{} --yes", step("import"))].join("\n");
+
+    let path = format!("{}:/usr/bin:/bin", munimentd().parent().unwrap().display());
+    let mut shell = Command::new("/bin/sh");
+    shell.args(["-ec", &script]).env("PATH", path).env("MUNIMENT_CONFIG", clerk.0.config());
+    let output = ended(shell.env("TZ", "CST-8").current_dir(&clerk.0.dir)).expect_code(0).stdout;
+
+    assert_has(&output, "until 2098-12-31 -> from ");
+    assert_has(
+        &output,
+        "Plan: 1 to amend. Rows: 0 unchanged, 0 in conflict, 0 skipped.\nWrote 1 of 1 records",
+    );
+    assert_has(&clerk.grants(), "2099-06-30T16:00:00.000Z");
+    assert_has(&clerk.ok("record import catalogue.csv"), "Plan: no change. Rows: 1 unchanged");
+}
+
+#[test]
+fn nothing_is_written_without_consent_or_beside_a_rejected_row() {
+    let clerk = Clerk::new();
+    let before = clerk.grants();
+    let good = format!("{GRANTS}\n,,,bozhou,births,,,,care,,,,,\n");
+
+    let unasked = clerk.import(&good, "").expect_code(2);
+    assert_has(&unasked.stdout, "+ grant dataset:births to bozhou (sheet.csv: line 2)");
+    assert_has(&unasked.stderr, "add --yes");
+
+    for (row, expected) in [
+        (",,,bozou,births,,,,aid,,,,,", "did you mean bozhou"),
+        (",,,org:nobody,births,,,,aid,,,,,", "add --unlisted"),
+        (",,,bozhou,birth,,,,aid,,,,,", "did you mean dataset:births"),
+        (",,,bozhou,births,,,name,aid,,,,,", "no single item \"name\""),
+        (",,,bozhou,births,,,,aid,0,,,,", "column `quota` has \"0\": give at least 1"),
+        (",,,bozhou,births,,,,aid,1.000,,,,", "column `quota`"),
+        (",,,bozhou,births,,3/4/2099,,aid,,,,,", "column `to` has \"3/4/2099\": expected a day"),
+        (",,,bozhou,births,,2099-06-30 00:00:00,,aid,,,,,", "the whole day or none of it"),
+        (",,,bozhou,births,,,,#REF!,,,,,", "a spreadsheet has damaged it"),
+        (",,,bozhou,births,,,,;,,,,,", "leave it empty to allow all"),
+        (",revokd,,bozhou,births,,,,aid,,,,,", "give in force, suspended or revoked"),
+        (",expired,,bozhou,births,,,,aid,,,,,", "the end is not past"),
+        ("77,,,bozhou,births,,,,aid,,,,,", "your bureau gave no such grant"),
+        (",,,bozhou,births", "it has 5 cells, and the header 14"),
+    ] {
+        let rejected = clerk.import(&format!("{good}{row}\n"), "--yes").expect_code(2);
+        assert_has(&rejected.stderr, "sheet.csv: line 3");
+        assert_has(&rejected.stderr, expected);
+    }
+
+    let renamed = clerk.import(&good.replace(",to,", ",有效期至,"), "--yes").expect_code(2);
+    assert_has(&renamed.stderr, "no column `to`");
+    assert_eq!(clerk.grants(), before);
+}
+
+#[test]
+fn an_older_sheet_undoes_nothing() {
+    let clerk = Clerk::new();
+    let grant = |purposes: &str| {
+        let line = format!("authorisation grant --to bozhou --data-set births {purposes} -o json");
+        json(&clerk.run(&line).expect_code(0))["leaf"].clone()
+    };
+    let [revoked, suspended, amended, _] =
+        ["--purpose a", "--purpose b", "--purpose c --purpose d", "--purpose e"].map(grant);
+    let sheet = clerk.grants();
+
+    clerk.ok(&format!("authorisation revoke {revoked}"));
+    clerk.ok(&format!("authorisation suspend {suspended}"));
+    clerk.ok(&format!("authorisation amend {amended} --purpose c"));
+
+    let edited = sheet.replace(",c; d,", ",c; d; g,").replace(",e,", ",f,");
+    let stderr = clerk.import(&edited, "--yes").expect_code(2).stderr;
+    assert_has(&stderr, &format!("line 2: conflict: grant {revoked} was revoked"));
+    assert_has(&stderr, &format!("line 3: conflict: grant {suspended} is suspended"));
+    assert_has(&stderr, "line 4: conflict: the row would undo a change of `purposes`");
+
+    let is_covered = |purpose: &str| clerk.flags(&format!("--purpose {purpose}")) == json!([]);
+    assert_eq!(
+        ["a", "b", "c", "d", "e", "f", "g"].map(is_covered),
+        [false, false, true, false, false, true, false]
+    );
+    assert_has(&clerk.import(GRANTS, "").expect_code(0).stdout, "Plan: no change");
+}
+
+#[test]
+fn no_other_cell_holds_back_a_revocation() {
+    let clerk = Clerk::new();
+    clerk.ok("authorisation grant --to bozhou --data-set births");
+
+    let sheet = clerk.grants().replace("in force", "Revoked").replace(",open,", ",soon,");
+    let imported =
+        clerk.import(&format!("{}call 340104199001010017\n", sheet.trim_end()), "--yes").expect_code(0);
+    assert_has(&imported.stdout, "note: the reason is left out");
+    assert_has(&clerk.grants(), ",revoked,");
+}
+
+#[test]
+fn a_change_between_the_plan_and_the_answer_wins() {
+    let clerk = Clerk::new();
+    clerk.ok("authorisation grant --to bozhou --data-set births --purpose care");
+    clerk.write("sheet.csv", clerk.grants().replace(",care,", ",care; aid,"));
+
+    let import = format!("{} --context hefei record import sheet.csv", env!("CARGO_BIN_EXE_muniment"));
+    let mut terminal = Command::new("script");
+    terminal
+        .args(["-qec", &import, "/dev/null"])
+        .env("MUNIMENT_CONFIG", clerk.0.config())
+        .current_dir(&clerk.0.dir);
+    let mut asking = terminal.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+
+    let mut lines = BufReader::new(asking.stdout.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.contains("Go on?")));
+    clerk.ok("authorisation amend --to bozhou --data-set births --quota 5");
+    writeln!(asking.stdin.as_mut().unwrap(), "y").unwrap();
+
+    assert_has(&String::from_iter(lines), "somebody has changed this since the plan was made");
+    assert_eq!(asking.wait().unwrap().code(), Some(2));
+    assert_has(&clerk.grants(), ",care,5,");
+}
+
+#[test]
+fn ordinary_variants_give_the_clean_sheet_s_plan() {
+    let clerk = Clerk::new();
+    let sheets = [
+        (
+            format!(
+                "{GRANTS}\n,in force,,bozhou,births,2026-03-04,2099-12-31,date; place,aid; care,12000,,yes,a b,\n"
+            ),
+            vec![
+                ("2026-03-04", "2026/3/4"),
+                ("2026-03-04", "2026/3/4 0:00"),
+                ("2099-12-31", "2099年12月31日"),
+                ("2099-12-31", "2099.12.31"),
+                ("aid; care", "care、aid"),
+                ("aid; care", "\"care, aid,\""),
+                ("aid; care", "\"care\naid\""),
+                ("date; place", "日期；place"),
+                ("12000", "\"12,000\""),
+                ("12000", "12000.0"),
+                ("in force", " In Force "),
+                (",births,", ",出生,"),
+                (",,bozhou", ",hefei,bureau:bozhou"),
+                ("leaf,state", "Leaf,STATE"),
+            ],
+        ),
+        (
+            format!(
+                "{CATALOGUE}\ndeeds,,,not shared,Deeds,a b,name=姓名、曾用名; plot,file; interface,yes,\n"
+            ),
+            vec![
+                ("not shared", "Not-Shared"),
+                ("not shared", "不予共享"),
+                ("file; interface", "Interface、FILE"),
+                ("deeds,,,", "dataset:deeds,hefei,Published,"),
+                (
+                    "; plot,file; interface,yes,\n",
+                    ",file; interface,yes,\ndeeds,,,not shared,Deeds,a b,plot,interface; file,yes,\n",
+                ),
+            ],
+        ),
+    ];
+
+    for (clean, changes) in sheets {
+        let expected = clerk.plan(&clean, "");
+        assert_eq!(expected.len(), 1);
+
+        let common = [
+            (",yes,", ",TRUE,"),
+            (",yes,", ",是,"),
+            ("a b", "\"a\r\nb\""),
+            ("\n", "\r\n"),
+            ("\n", ",note\n"),
+        ];
+        let replaced = changes.iter().chain(&common).map(|(old, new)| clean.replace(old, new));
+        let framed = [
+            format!("\u{feff}2026年台账,,\n\n{clean},,,\n"),
+            clean.trim_end().to_owned(),
+            clean.replace(',', "\t"),
+            clean.replace("; ", "；").replace(',', ";"),
+        ];
+
+        for variant in replaced.chain(framed) {
+            assert_ne!(variant, clean);
+            assert_eq!(clerk.plan(&variant, ""), expected, "{variant}");
+        }
+    }
+}
+
+#[test]
+fn a_list_of_entries_updates_and_withdraws_only_the_bureau_s_own() {
+    let clerk = Clerk::new();
+    clerk.ok("catalogue publish deeds --title Deeds --condition old");
+    ended(&mut clerk.command("bozhou", "catalogue publish herbs --title Herbs")).expect_code(0);
+    let sheet = clerk.ok("catalogue list -o csv");
+
+    let edited = sheet.replace("; place", "; ward=科室").replace("Herbs", "Mine");
+    let imported = clerk.import(&edited, "--yes").expect_code(0).stdout;
+    assert_has(&imported, "date (日期), place -> date (日期), ward (科室)");
+    assert_has(&imported, "Plan: 1 to update. Rows: 1 unchanged, 0 in conflict, 1 skipped.");
+
+    clerk.ok("catalogue update deeds --sharing not-shared");
+    assert_has(&clerk.import(&edited, "--yes").expect_code(2).stderr, "would undo a change of `sharing`");
+
+    let withdrawn = edited.replace("deeds,hefei,published", "deeds,hefei,withdrawn");
+    clerk.import(&withdrawn, "--yes").expect_code(0);
+    assert_has(&clerk.import(&edited, "--yes").expect_code(2).stderr, "dataset:deeds was withdrawn");
+    assert_has(&clerk.ok("catalogue list --all"), "Herbs");
+}
+
+#[test]
+fn more_new_grants_of_one_grantee_than_a_batch_holds_are_all_written() {
+    let clerk = Clerk::new();
+    let rows = String::from_iter(
+        (0..2_100).map(|number| format!(",,,bozhou,births,2026-01-01,,,use{number},,,,,\n")),
+    );
+    let sheet = format!("{GRANTS}\n{rows}");
+
+    assert_eq!(json(&clerk.import(&sheet, "--yes -o json").expect_code(0))["appended"], 2_100);
+    assert_eq!(clerk.plan(&sheet, ""), [] as [Value; 0]);
+}

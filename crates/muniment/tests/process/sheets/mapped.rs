@@ -1,0 +1,135 @@
+//! Sheets in a bureau's own layout.
+
+use serde_json::json;
+
+use super::{Clerk, assert_has};
+
+pub(super) const GRANTS: &str = r#"name = "grants"
+format = "csv"
+kind = "authorisation_granted"
+historic = true
+[record]
+occurred_at = { field = "from", offset = "+08:00" }
+[body]
+grantor = { constant = "bureau:hefei" }
+grantee = { constant = "bureau:bozhou" }
+data_sets = { constant = "dataset:births" }
+purposes = { field = "purposes", optional = true }
+valid.from = { field = "from", offset = "+08:00" }
+valid.to = { field = "until", offset = "+08:00", unlikely = true, optional = true, no_end = ["长期"] }
+"#;
+const CATALOGUE: &str = r#"name = "catalogue"
+format = "csv"
+kind = "catalogue_published"
+historic = true
+[record]
+occurred_at = { field = "published", offset = "+08:00" }
+[body]
+data_set = { template = "dataset:{title}" }
+provider = { constant = "bureau:hefei" }
+title = { field = "title" }
+share_class = { constant = "conditional" }
+condition = { field = "condition" }
+personal_data = { field = "personal" }
+items = { field = "item" }
+"#;
+const WRITE: &str = "--mapping mapping.toml --yes";
+
+fn with(mapping: &str) -> Clerk {
+    let clerk = Clerk::new();
+    clerk.write("mapping.toml", mapping);
+    clerk
+}
+
+fn grants(rows: &str) -> String {
+    format!("purposes,from,until\n{rows}\n")
+}
+
+#[test]
+fn a_revoked_grant_does_not_return_with_its_edited_row() {
+    let clerk = with(GRANTS);
+    clerk.import(&grants("care,2026-01-01 09:30:15,"), WRITE).expect_code(0);
+    assert!(clerk.plan(&grants("care,2026/1/1 9:30,"), WRITE).is_empty());
+    clerk.ok("authorisation revoke --to bozhou --data-set births");
+
+    for row in ["care,2026/1/1 9:30,", "care、aid,2026/1/1,", "care,2025-06-01,2099-01-01"] {
+        assert_has(&clerk.import(&grants(row), WRITE).expect_code(2).stderr, "revoked");
+        assert_ne!(clerk.flags("--purpose care"), json!([]), "{row}");
+    }
+}
+
+#[test]
+fn a_row_amends_the_grant_with_its_start_and_doubles_no_other() {
+    let clerk = with(GRANTS);
+    clerk.ok("authorisation grant --to bozhou --data-set births --purpose care --from 2026-01-01 --quota 7");
+
+    let other_start = clerk.import(&grants("care,2026-02-01,"), WRITE).expect_code(2);
+    assert_has(&other_start.stderr, "gives this grantee this data too");
+
+    clerk.import(&grants("\"care,aid\",2026-01-01,"), WRITE).expect_code(0);
+    let listed = clerk.grants();
+    assert_has(&listed, ",aid; care,7,");
+    assert_eq!(listed.lines().count(), 2);
+    assert_eq!(clerk.flags("--purpose aid --rows 1"), json!([]));
+}
+
+#[test]
+fn a_limit_is_never_lost_or_shortened() {
+    let clerk = with(GRANTS);
+    let before = clerk.grants();
+
+    for (sheet, expected) in [
+        ("purposes,from,有效期至\ncare,2026-01-01,2026-06-30\n".to_owned(), "no column `until`"),
+        ("from,until\n2026-01-01,2026-06-30\n".to_owned(), "no column `purposes`"),
+        (grants("care,2026-01-01,2026-06-30 00:00:00"), "precision"),
+    ] {
+        assert_has(&clerk.import(&sheet, WRITE).expect_code(2).stderr, expected);
+    }
+    assert_eq!(clerk.grants(), before);
+
+    let open = clerk.plan(&grants("care,2026-01-01,"), WRITE);
+    for end in ["9999-12-31", "长期"] {
+        assert_eq!(clerk.plan(&grants(&format!("care,2026-01-01,{end}")), WRITE), open);
+    }
+}
+
+#[test]
+fn a_status_suspends_and_revokes() {
+    let status = r#"status = { field = "status", values = { "有效" = "valid", "暂停" = "suspended", "撤销" = "revoked" } }"#;
+    let clerk = with(&format!("{GRANTS}{status}\nreason = {{ field = \"why\" }}\n"));
+    let import =
+        |end: &str| clerk.import(&format!("purposes,from,until,status,why\ncare,2026-01-01,,{end}\n"), WRITE);
+
+    import("有效,").expect_code(0);
+    assert_has(&import("暂停,\"a\nleak\"").expect_code(0).stdout, "a leak");
+    assert_has(&import("有效,").expect_code(2).stderr, "is suspended");
+    import(&format!("撤销,{}", "长".repeat(500))).expect_code(0);
+    assert_has(&clerk.grants(), ",revoked,");
+}
+
+#[test]
+fn a_catalogue_takes_ordinary_cells_and_a_row_for_each_item() {
+    let clerk = with(CATALOGUE);
+    let sheet = |rows: &str| format!("title,condition,personal,item,published\n{rows}");
+    let expected = clerk.plan(&sheet("deeds,a b,true,address;name,2025/3/4\n"), WRITE);
+
+    for rows in [
+        "deeds,a b,TRUE,name、address,2025年3月4日\n",
+        "deeds,\"a\nb\",true,address;name,2025.3.1\n",
+        "deeds,a b,true,address;name,2025/3/4",
+        "deeds,a b,true,name,2025/3/4\ndeeds,a b,true,address,2025/3/4\n",
+    ] {
+        assert_eq!(clerk.plan(&sheet(rows), WRITE), expected, "{rows}");
+    }
+
+    let unclear = sheet("deeds,x,true,name,2025/3/4\ndeeds,y,true,address,2025/3/4\n");
+    assert_has(
+        &clerk.import(&unclear, WRITE).expect_code(2).stderr,
+        "line 2 describes dataset:deeds differently",
+    );
+
+    for item in ["name", "address"] {
+        clerk.import(&sheet(&format!("deeds,x,true,{item},2025/3/4\n")), WRITE).expect_code(0);
+    }
+    assert_has(&clerk.ok("catalogue show deeds"), "address, name");
+}
