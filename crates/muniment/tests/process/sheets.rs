@@ -154,7 +154,7 @@ fn an_older_sheet_undoes_nothing() {
     clerk.ok(&format!("authorisation suspend {suspended}"));
     clerk.ok(&format!("authorisation amend {amended} --purpose c"));
 
-    let edited = sheet.replace(",c; d,", ",c; d; g,").replace(",e,", ",f,");
+    let edited = sheet.replace("c; d", "c; d; g").replace(",e,", ",f,");
     let stderr = clerk.import(&edited, "--yes").expect_code(2).stderr;
     assert_has(&stderr, &format!("line 2: conflict: grant {revoked} was revoked"));
     assert_has(&stderr, &format!("line 3: conflict: grant {suspended} is suspended"));

@@ -117,7 +117,7 @@ fn the_former_holder_of_a_grant_cites_by_its_state_or_rejects_new_rows() {
     append(&bureaus, "wuhu", "catalogue.toml", &row("org:clinic", ""));
     let [readable, hidden] = ["bureau:wuhu", "org:insurer"].map(|grantee| {
         let mut sheet = Vec::new();
-        ["2020-01-01", "2021-01-01"].map(|from| {
+        ["2021-01-01", "2020-01-01"].map(|from| {
             sheet.push(with(row("org:clinic", grantee), "from", from));
             json(&import(&bureaus, "wuhu", "grants.toml", &sheet).expect_code(0))["last_leaf"]
                 .as_u64()

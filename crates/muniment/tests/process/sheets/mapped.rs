@@ -68,7 +68,7 @@ fn a_row_amends_the_grant_with_its_start_and_doubles_no_other() {
 
     clerk.import(&grants("\"care,aid\",2026-01-01,"), WRITE).expect_code(0);
     let listed = clerk.grants();
-    assert_has(&listed, ",aid; care,7,");
+    assert_has(&listed, ",\"aid; care\",7,");
     assert_eq!(listed.lines().count(), 2);
     assert_eq!(clerk.flags("--purpose aid --rows 1"), json!([]));
 }
