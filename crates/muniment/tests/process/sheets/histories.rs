@@ -65,8 +65,6 @@ struct Row {
     terms: Terms,
     /// The day in January 2026 on which it starts.
     day: usize,
-    /// Whether an import has found or made its grant. It must never get a second one.
-    has_grant: bool,
 }
 
 impl Row {
@@ -83,6 +81,8 @@ struct Office {
     mapping: &'static str,
     draws: u64,
     rows: Vec<Row>,
+    /// How many rows each data set has ever had.
+    added: BTreeMap<String, usize>,
 }
 
 impl Office {
@@ -140,13 +140,13 @@ impl Office {
         let mut terms = Terms { data_set: format!("dataset:set{history}"), purposes, quota: 0, to_ms: None };
         self.change(&mut terms);
 
+        *self.added.entry(terms.data_set.clone()).or_default() += 1;
+
         let day = self.one_of(&[1, 1, 15]);
-        self.rows.push(Row { leaf: None, state: "in force".to_owned(), terms, day, has_grant: false });
+        self.rows.push(Row { leaf: None, state: "in force".to_owned(), terms, day });
     }
 
     fn edit(&mut self, ledger: &BTreeMap<u64, Grant>) {
-        let own_purpose =
-            |terms: &Terms| terms.purposes.iter().find(|purpose| purpose.starts_with("use")).cloned();
         let by_purpose = BTreeMap::from_iter(
             ledger.iter().map(|(leaf, grant)| (own_purpose(&grant.terms), (*leaf, grant))),
         );
@@ -262,7 +262,11 @@ impl Office {
         assert_eq!(imported.code, if conflicts.is_empty() { 0 } else { 2 });
 
         let after = self.ledger();
+        let stopped = before.values().filter(|grant| grant.state != "in force");
+        let stopped = BTreeSet::from_iter(stopped.map(|grant| own_purpose(&grant.terms)));
+        let mut rows_left = self.added.clone();
         let mut unexplained = BTreeSet::new();
+
         for (leaf, grant) in &after {
             let old = before.get(leaf);
             let rank = |grant: &Grant| {
@@ -270,23 +274,25 @@ impl Office {
             };
             assert!(old.map(rank) <= Some(rank(grant)), "grant {leaf} has returned");
 
+            let purpose = own_purpose(&grant.terms);
+            let is_gained = old.is_none_or(|old| own_purpose(&old.terms) != purpose);
+            assert!(!(is_gained && stopped.contains(&purpose)), "a stopped grant has returned as {grant:?}");
+
+            let left = rows_left.get_mut(&grant.terms.data_set).unwrap();
+            *left = left.checked_sub(1).expect("no row gets a second grant");
+
             if old.is_none_or(|old| old.terms != grant.terms) {
                 unexplained.insert(*leaf);
             }
         }
 
-        for (_, row) in self.rows.iter_mut().enumerate().filter(|(index, _)| !conflicts.contains(index)) {
+        for (_, row) in self.rows.iter().enumerate().filter(|(index, _)| !conflicts.contains(index)) {
             let met = Vec::from_iter(
                 after.iter().filter(|(leaf, grant)| row.is_met_by(**leaf, grant)).map(|(leaf, _)| *leaf),
             );
             assert!(!met.is_empty(), "no grant matches {row:?}");
-            assert!(
-                !row.has_grant || met.iter().all(|leaf| before.contains_key(leaf)),
-                "a second grant for {row:?}"
-            );
 
             unexplained.retain(|leaf| !met.contains(leaf));
-            row.has_grant = true;
         }
         assert_eq!(unexplained, BTreeSet::new(), "these grants have terms that no row states");
 
@@ -294,6 +300,10 @@ impl Office {
             report["plan"].as_array().unwrap().iter().map(|step| step["action"].as_str().unwrap().to_owned());
         actions.chain(conflicts.iter().map(|_| "conflict".to_owned())).collect()
     }
+}
+
+fn own_purpose(terms: &Terms) -> Option<String> {
+    terms.purposes.iter().find(|purpose| purpose.starts_with("use")).cloned()
 }
 
 fn stated(Grant { terms, from_ms, .. }: Grant) -> AuthorisationGranted {
@@ -311,7 +321,7 @@ fn stated(Grant { terms, from_ms, .. }: Grant) -> AuthorisationGranted {
 fn run(mapping: &'static str) {
     let bureaus = Bureaus::with_official_codes(&FOUNDERS, "");
     fs::write(bureaus.at("mapping.toml"), MAPPING).unwrap();
-    let mut office = Office { bureaus, mapping, draws: 0, rows: Vec::new() };
+    let mut office = Office { bureaus, mapping, draws: 0, rows: Vec::new(), added: BTreeMap::new() };
 
     let entries =
         String::from_iter((0..HISTORIES).map(|history| format!("set{history},,,,Set {history},,,,,\n")));

@@ -26,14 +26,15 @@ pub(super) fn pair(rows: &[GrantRow], recorded: &Recorded) -> Vec<Pairing> {
     }
 
     // Of a revoked grant and an equal one in force, the row in force means the second.
-    for is_stopped in [false, true] {
-        for index in pairs.left().into_iter().filter(|index| rows[*index].state.is_stopped() == is_stopped) {
+    for says_stopped in [false, true] {
+        for index in pairs.left().into_iter().filter(|index| rows[*index].state.is_stopped() == says_stopped)
+        {
             pairs.equal_to(&rows[index]).into_iter().for_each(|position| pairs.join(index, position));
         }
     }
 
-    pairs.join_by_start(|row| recorded.with_scope_of(row));
-    pairs.join_by_start(|row| recorded.sharing_data(&row.parties, &row.data_sets));
+    pairs.join_by_start(|_, row| recorded.with_scope_of(row));
+    pairs.join_by_start(Pairs::of_other_scope);
 
     let pairing = |(row, found): (&GrantRow, &Option<usize>)| match found {
         Some(position) => Pairing::Known(*position),
@@ -85,13 +86,13 @@ impl Pairs<'_> {
     }
 
     /// Joins a row and a grant with the same start, if each is the other's only choice.
-    fn join_by_start(&mut self, candidates: impl Fn(&GrantRow) -> Vec<usize>) {
+    fn join_by_start(&mut self, candidates: impl Fn(&Self, &GrantRow) -> Vec<usize>) {
         let mut choices = Vec::new();
         let mut suitors: HashMap<usize, usize> = HashMap::new();
 
         for index in self.left() {
             let row = &self.rows[index];
-            let mut fitting = candidates(row);
+            let mut fitting = candidates(self, row);
             fitting
                 .retain(|position| !self.claims.contains_key(position) && self.has_start_of(*position, row));
 
@@ -106,6 +107,24 @@ impl Pairs<'_> {
         }
     }
 
+    /// The grants that a row may give other data sets or purposes. If a stopped one has no row, this may be its row,
+    /// and must not bring its terms to another.
+    fn of_other_scope(&self, row: &GrantRow) -> Vec<usize> {
+        // A grant is not stopped on a guess.
+        if row.state.is_stopped() {
+            return Vec::new();
+        }
+        let related = self.recorded.sharing_data(&row.parties, &row.data_sets);
+
+        let is_unlisted = |position: &usize| !self.claims.contains_key(position);
+        let stopped = Vec::from_iter(
+            related.iter().copied().filter(is_unlisted).filter(|position| is_stopped(self.grant(*position))),
+        );
+        let are_all_stopped = related.iter().copied().filter(is_unlisted).count() == stopped.len();
+
+        if stopped.is_empty() || are_all_stopped { related } else { Vec::new() }
+    }
+
     fn has_start_of(&self, position: usize, row: &GrantRow) -> bool {
         self.grant(position).versions.iter().any(|terms| row.terms.starts_with(terms))
     }
@@ -115,17 +134,14 @@ impl Pairs<'_> {
         let related = self.recorded.sharing_data(&row.parties, &row.data_sets);
 
         let may_return = |position: &&usize| {
-            let grant = self.grant(**position);
-            let is_revoked = grant.authorisation.revoked_from.is_some();
-            let is_stopped = is_revoked || is_suspended(grant) && !grant.has_ended();
             let is_acknowledged = self.claims.get(position).is_some_and(|state| state.is_stopped());
 
-            is_stopped && (!is_acknowledged || self.has_start_of(**position, row))
+            is_stopped(self.grant(**position)) && (!is_acknowledged || self.has_start_of(**position, row))
         };
         if let Some(position) = related.iter().find(may_return).filter(|_| !row.state.is_stopped()) {
             return Some(format!(
                 "grant {} gave this grantee this data, and was suspended or revoked. This row could undo that: \
-                 remove it, or first give the new grant with `muniment authorisation grant`",
+                 remove it, or first record it with `muniment authorisation grant` or `amend`",
                 self.grant(*position).leaf()
             ));
         }
@@ -142,4 +158,9 @@ impl Pairs<'_> {
              grant {leaf} as it is"
         ))
     }
+}
+
+/// Whether a grant is suspended, or has a revocation.
+fn is_stopped(grant: &Grant) -> bool {
+    grant.authorisation.revoked_from.is_some() || is_suspended(grant) && !grant.has_ended()
 }
