@@ -96,7 +96,7 @@ export const PACKAGE_TEXT = table(
     beforeCorrections: " (as stated before its corrections)",
     uncovered: (correction: bigint) => `It does not cover correction ${correction}.`,
     earlier: (count: number) => `Earlier replies and cases, not shown here: ${grouped(count)}.`,
-    noReply: "No reply in this package.",
+    noReply: "No reply in this package names this record. See also any other report of its exchange.",
   },
   {
     idSlot: [
@@ -180,6 +180,6 @@ export const PACKAGE_TEXT = table(
     beforeCorrections: "（按更正前的内容）",
     uncovered: (correction) => `不涉及更正 ${correction}。`,
     earlier: (count) => `另有 ${grouped(count)} 条更早的答复或案件记录，此处未列出。`,
-    noReply: "本证据包中没有答复。",
+    noReply: "本证据包中没有答复指明此记录。另见同一次交换的其他报告（如有）。",
   },
 );

@@ -10,11 +10,12 @@ use muniment_findings::reports::{ReviewOptions, Terms, each_grant};
 use muniment_findings_cache::Need;
 use muniment_io::{console, now};
 use muniment_proto::v1::AuthorisationState;
-use muniment_reader::Proof;
 use muniment_reader::grant::{GrantState, PresentGrant, terms_at};
+use muniment_reader::{Bureaus, Proof};
 use muniment_sharing::Sharing;
 use muniment_sharing::grant::{Grant, GrantFilter, Step, terms_in};
 use muniment_sharing::sheet::grants::{COLUMNS, WITHHELD, listed};
+use muniment_sharing::sheet::stamp;
 use muniment_state_machine::state::entities::Authorisation;
 use serde::Serialize;
 
@@ -182,6 +183,7 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
     let from = LeafIndex(arguments.from);
     let now = now();
 
+    let bureaus = Bureaus::read(client, stale::freshness()).await?;
     let is_table = arguments.output == RowsFormat::Table;
     let columns = if is_table { &COLUMNS[..TABLE_COLUMNS] } else { COLUMNS };
 
@@ -197,7 +199,9 @@ async fn list(client: &Client, arguments: &ListArguments) -> anyhow::Result<Exit
                 let stating = changes.iter().chain([record]).find(|found| Some(found.leaf) == version);
 
                 let mut cells = match stating.and_then(terms_in) {
-                    Some(stated) => listed(record.leaf, state, stated),
+                    Some(stated) => {
+                        [listed(record.leaf, state, stated), stamp(&bureaus, record, changes).into()].concat()
+                    }
                     None => vec![record.leaf.to_string(), state.to_string(), WITHHELD.to_owned()],
                 };
                 if let Some(terms) = terms.as_ref().filter(|_| is_table) {
@@ -269,7 +273,8 @@ pub(super) fn rows_used(state: &AuthorisationState) -> String {
     let current =
         state.versions.iter().rfind(|version| version.effective_ms <= now().0).or(state.versions.first());
     let quota = current.map(|version| version.quota_rows).filter(|rows| *rows > 0);
-    let quota = quota.map_or_else(|| "no quota".to_owned(), |rows| format!("quota {rows} for each"));
+    let quota = quota
+        .map_or_else(|| "no quota, so as first reported".to_owned(), |rows| format!("quota {rows} for each"));
     format!(
         "provider {}, consumer {}; {quota} (today's counters, not proven)",
         state.provider_rows, state.consumer_rows

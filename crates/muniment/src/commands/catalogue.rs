@@ -8,6 +8,7 @@ use muniment_io::console;
 use muniment_sharing::Event;
 use muniment_sharing::catalogue::{Entry, Search, share_class_name};
 use muniment_sharing::sheet::catalogue::{COLUMNS, listed};
+use muniment_sharing::sheet::stamp;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -87,7 +88,8 @@ async fn list(client: &Client, arguments: ListArguments) -> anyhow::Result<Exit>
     let width = if arguments.output == RowsFormat::Table { TABLE_COLUMNS } else { COLUMNS.len() };
     let cells = |entry: &Entry| {
         if arguments.output == RowsFormat::Csv {
-            return listed(&sharing, &entry.current, entry.state());
+            let stamp = stamp(&sharing.bureaus, &entry.dossier.first, &entry.dossier.later);
+            return [listed(&sharing, &entry.current, entry.state()), stamp.into()].concat();
         }
 
         vec![

@@ -122,8 +122,10 @@ fn nothing_is_written_without_consent_or_beside_a_rejected_row() {
         (",,,bozhou,births,,,,aid,1.000,,,,", "column `quota`"),
         (",,,bozhou,births,,3/4/2099,,aid,,,,,", "column `to` has \"3/4/2099\": expected a day"),
         (",,,bozhou,births,,2099-06-30 00:00:00,,aid,,,,,", "the whole day or none of it"),
-        (",,,bozhou,births,,,,#REF!,,,,,", "a spreadsheet has damaged it"),
+        (",,,bozhou,births,,,,#REF!,,,,,", "a formula without a result"),
         (",,,bozhou,births,,,,;,,,,,", "leave it empty to allow all"),
+        (",,,bozhou,births,,,,Any,,,,,", "leave it empty to allow all"),
+        (",,,bozhou,births,,-,,aid,,,,,", "column `to`"),
         (",revokd,,bozhou,births,,,,aid,,,,,", "give in force, suspended or revoked"),
         (",expired,,bozhou,births,,,,aid,,,,,", "the end is not past"),
         ("77,,,bozhou,births,,,,aid,,,,,", "your bureau gave no such grant"),
@@ -158,7 +160,7 @@ fn an_older_sheet_undoes_nothing() {
     let stderr = clerk.import(&edited, "--yes").expect_code(2).stderr;
     assert_has(&stderr, &format!("line 2: conflict: grant {revoked} was revoked"));
     assert_has(&stderr, &format!("line 3: conflict: grant {suspended} is suspended"));
-    assert_has(&stderr, "line 4: conflict: the row would undo a change of `purposes`");
+    assert_has(&stderr, "line 4: conflict: the row may be older than");
 
     let is_covered = |purpose: &str| clerk.flags(&format!("--purpose {purpose}")) == json!([]);
     assert_eq!(
@@ -169,13 +171,58 @@ fn an_older_sheet_undoes_nothing() {
 }
 
 #[test]
+fn a_list_changes_only_what_its_author_has_seen() {
+    let clerk = Clerk::new();
+    clerk.ok("authorisation grant --to bozhou --data-set births --purpose care --quota 100");
+    let old = clerk.grants();
+    let old_catalogue = clerk.ok("catalogue list -o csv");
+
+    clerk.import(&old.replace(",100,", ",50,"), "--yes").expect_code(0);
+    for quota in [",100,", ",70,"] {
+        assert_has(
+            &clerk.import(&old.replace(",100,", quota), "--yes").expect_code(2).stderr,
+            "would undo its `quota`",
+        );
+    }
+    clerk.import(&old.replace(",care,100,", ",aid,50,"), "--yes").expect_code(0);
+    clerk.import(&clerk.grants().replace(",50,", ",100,"), "--yes").expect_code(0);
+    assert_has(&clerk.grants(), ",aid,100,");
+
+    clerk.ok("catalogue publish deeds --title Deeds");
+    clerk.ok("authorisation grant --to bozhou --data-set deeds --purpose audit --from 2026-01-01");
+    let header = old.lines().next().unwrap();
+    for sheet in [
+        format!("{header}\n,,,bozhou,deeds,2026-01-01,,,audit,9,,,,,,\n"),
+        format!("{old_catalogue}deeds,,,,Mine,,,,,,,\n"),
+    ] {
+        assert_has(&clerk.import(&sheet, "--yes").expect_code(2).stdout, "Plan: no change");
+    }
+}
+
+#[test]
+fn a_copy_of_a_confidential_row_is_confidential() {
+    let clerk = Clerk(Ledger::of_members("3 --sample"));
+    clerk.ok("catalogue publish secret --title Secret --confidential wuhu");
+    clerk.ok("authorisation grant --to bozhou --data-set secret --purpose spying --confidential wuhu");
+
+    let entry = clerk.ok("catalogue list secret -o csv").replace("dataset:secret", "hidden");
+    let grants = clerk.ok("authorisation list --given -o csv");
+    let (_, row) = grants.lines().last().unwrap().split_once(',').unwrap();
+
+    for sheet in [entry, format!("{grants},{}\n", row.replace("spying", "prying"))] {
+        let leaf = &json(&clerk.import(&sheet, "--yes -o json").expect_code(0))["last_leaf"];
+        assert_has(&clerk.ok(&format!("record get {leaf} -o json")), "HIDDEN");
+    }
+}
+
+#[test]
 fn no_other_cell_holds_back_a_revocation() {
     let clerk = Clerk::new();
     clerk.ok("authorisation grant --to bozhou --data-set births");
 
     let sheet = clerk.grants().replace("in force", "Revoked").replace(",open,", ",soon,");
     let imported =
-        clerk.import(&format!("{}call 340104199001010017\n", sheet.trim_end()), "--yes").expect_code(0);
+        clerk.import(&sheet.replace(",no,,,", ",no,,call 340104199001010017,"), "--yes").expect_code(0);
     assert_has(&imported.stdout, "note: the reason is left out");
     assert_has(&clerk.grants(), ",revoked,");
 }
@@ -279,13 +326,21 @@ fn a_list_of_entries_updates_and_withdraws_only_the_bureau_s_own() {
     ended(&mut clerk.command("bozhou", "catalogue publish herbs --title Herbs")).expect_code(0);
     let sheet = clerk.ok("catalogue list -o csv");
 
+    for line in [
+        "catalogue publish lab --title Lab --provider org:lab --unlisted",
+        "authorisation grant --to hefei --data-set lab",
+    ] {
+        ended(&mut clerk.command("bozhou", line)).expect_code(0);
+    }
+    assert_has(&clerk.import(&clerk.grants(), "").expect_code(0).stdout, "1 skipped");
+
     let edited = sheet.replace("; place", "; ward=科室").replace("Herbs", "Mine");
     let imported = clerk.import(&edited, "--yes").expect_code(0).stdout;
     assert_has(&imported, "date (日期), place -> date (日期), ward (科室)");
     assert_has(&imported, "Plan: 1 to update. Rows: 1 unchanged, 0 in conflict, 1 skipped.");
 
     clerk.ok("catalogue update deeds --sharing not-shared");
-    assert_has(&clerk.import(&edited, "--yes").expect_code(2).stderr, "would undo a change of `sharing`");
+    assert_has(&clerk.import(&edited, "--yes").expect_code(2).stderr, "would undo its `sharing`");
 
     let withdrawn = edited.replace("deeds,hefei,published", "deeds,hefei,withdrawn");
     clerk.import(&withdrawn, "--yes").expect_code(0);

@@ -295,6 +295,16 @@ fn an_objection_finds_the_provider_of_a_shared_title_or_a_confidential_entry() {
     assert_eq!(confidential["objection_raised"]["provider"], "bureau:hefei");
     assert_eq!(confidential["supervisor"], 3);
     assert_eq!(record("streets --confidential wuhu")["supervisor"], 3);
+
+    let objection = write(ledger, "bozhou", "objection raise --data-set births --ground late");
+    let answer =
+        write(ledger, "hefei", &format!("objection answer {objection} --outcome dismissed --text 已核实"));
+    assert!(run(ledger, "bozhou", &format!("record get {answer} -o json")).stdout.contains("已核实"));
+
+    // Hefei cannot read this application, because it does not own the provider's name.
+    write(ledger, "hefei", "catalogue publish lab --title Lab --provider org:lab --unlisted");
+    write(ledger, "bozhou", "application submit --data-set lab --purpose care --confidential wuhu");
+    assert_eq!(result(ledger, "wuhu", "waiting --bureau hefei"), json!([]));
 }
 
 #[test]

@@ -5,7 +5,8 @@
 mod text;
 
 use std::fs::File;
-use std::io::{self, BufReader, ErrorKind, Read as _};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
+use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 
 use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxError};
@@ -19,8 +20,9 @@ pub(crate) const BYTES_MAX: u64 = 128 * MIB;
 /// The most bytes of all of a workbook's parts, unpacked.
 const UNPACKED_BYTES_MAX: u64 = 256 * MIB;
 const PARTS_MAX: usize = 10_000;
-/// The folders of the parts that are streamed or never read.
-const STREAMED: [&str; 5] = ["worksheets/", "pivotcache/", "media/", "drawings/", "calcchain"];
+const SHEETS_MAX: usize = 256;
+/// Stands for a cell that has no clear value. As an empty one, it would mean "no limit".
+const UNCLEAR: &str = "#N/A";
 
 type Workbook<'a> = Xlsx<BufReader<&'a File>>;
 
@@ -41,8 +43,8 @@ pub(crate) fn to_csv(file: &File) -> io::Result<Vec<u8>> {
     let mut cells = workbook.worksheet_cells_reader(&name).map_err(unreadable)?;
     while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(unreadable)? {
         match cell.value {
-            // The program that wrote the formula has not computed it. As an empty cell, it would mean "no limit".
-            DataRef::Empty if cell.formula.is_some() => text.add(cell.pos, "#N/A")?,
+            // Libraries that write a formula without computing it give it no result, or 0.
+            DataRef::Empty | DataRef::Float(0.0) if cell.formula.is_some() => text.add(cell.pos, UNCLEAR)?,
             DataRef::Empty => {}
             value => text.add(cell.pos, &shown(value))?,
         }
@@ -64,31 +66,61 @@ fn check_sizes(file: &File) -> io::Result<()> {
     let mut left = UNPACKED_BYTES_MAX;
     for index in 0..archive.len() {
         let part = archive.by_index(index).map_err(unreadable)?;
-        let most = bytes_max(&String::from_utf8_lossy(part.name_raw()).to_lowercase()).min(left);
+        let name = String::from_utf8_lossy(part.name_raw()).into_owned();
+        let (bytes_max, run_bytes_max) = limits_of(&name.to_lowercase());
 
         let stated = part.size();
-        let is_too_large = stated > most
-            || io::copy(&mut part.take(stated + 1), &mut io::sink()).map_err(unreadable)? > stated;
+        let is_too_large = stated > bytes_max.min(left) || {
+            let (bytes, run_bytes) = measure(part.take(stated + 1)).map_err(unreadable)?;
+            bytes > stated || run_bytes > run_bytes_max
+        };
         if is_too_large {
-            return Err(too_large("its content is too large once it is unpacked"));
+            return Err(too_large(format_args!(
+                "its part {name:?}, or a value in it, is too large once it is unpacked"
+            )));
         }
         left -= stated;
     }
     Ok(())
 }
 
-/// The most bytes of one part. Texts and styles are held in memory, where they take many times their size.
-fn bytes_max(name: &str) -> u64 {
-    if name.ends_with("sharedstrings.xml") {
-        32 * MIB
-    } else if STREAMED.iter().any(|folder| name.contains(folder)) && !name.ends_with("styles.xml") {
-        UNPACKED_BYTES_MAX
+/// The most bytes of a part, and of one tag with its text. Texts and styles are held in memory, and a style's format
+/// is copied for each use.
+fn limits_of(name: &str) -> (u64, u64) {
+    /// A cell holds 32,767 characters.
+    const TEXT_BYTES_MAX: u64 = 256 * 1024;
+    const STYLE_BYTES_MAX: u64 = 2 * 1024;
+
+    if name.ends_with("styles.xml") {
+        (2 * MIB, STYLE_BYTES_MAX)
+    } else if name.ends_with("sharedstrings.xml") {
+        (32 * MIB, TEXT_BYTES_MAX)
+    } else if name.ends_with("workbook.xml") || name.ends_with("workbook.xml.rels") {
+        (2 * MIB, TEXT_BYTES_MAX)
+    } else if name.contains("worksheets/") {
+        (UNPACKED_BYTES_MAX, TEXT_BYTES_MAX)
     } else {
-        2 * MIB
+        (UNPACKED_BYTES_MAX, UNPACKED_BYTES_MAX)
     }
 }
 
+/// A part's bytes, and the most between the starts of two tags.
+fn measure(part: impl io::Read) -> io::Result<(u64, u64)> {
+    let mut part = BufReader::new(part);
+    let mut bytes = 0;
+    let mut longest = 0;
+
+    while let run @ 1.. = part.skip_until(b'<')? as u64 {
+        bytes += run;
+        longest = longest.max(run);
+    }
+    Ok((bytes, longest))
+}
+
 fn only_sheet(workbook: &mut Workbook<'_>) -> io::Result<String> {
+    if workbook.sheets_metadata().len() > SHEETS_MAX {
+        return Err(too_large(format_args!("it has over {SHEETS_MAX} sheets")));
+    }
     let mut filled = Vec::new();
 
     for sheet in workbook.sheets_metadata().to_vec() {
@@ -120,16 +152,22 @@ fn has_values(workbook: &mut Workbook<'_>, sheet: &str) -> Result<bool, XlsxErro
 fn shown(value: DataRef<'_>) -> String {
     /// Spreadsheets keep 15 digits. A longer number is shown as rounded, so that nobody takes it for an ID.
     const EXACT_BELOW: f64 = 1e15;
+    /// The days from about 1915 to 2200, and those of 9999. Any other was typed as a number, such as 20271231.
+    const DAYS: [Range<f64>; 2] = [5_500.0..110_000.0, 2_956_000.0..2_958_466.0];
 
     match value {
         DataRef::Empty => String::new(),
-        DataRef::String(text) | DataRef::DateTimeIso(text) | DataRef::DurationIso(text) => text,
+        DataRef::String(text) | DataRef::DurationIso(text) => text,
+        DataRef::DateTimeIso(text) => text.strip_suffix("T00:00:00").unwrap_or(&text).to_owned(),
         DataRef::SharedString(text) => text.to_owned(),
         DataRef::Bool(truth) => truth.to_string(),
         DataRef::Int(number) => number.to_string(),
         DataRef::Float(number) if number.abs() < EXACT_BELOW => number.to_string(),
         DataRef::Float(number) => format!("{number:.5E}").replace('E', "E+"),
-        DataRef::Error(_) => "#N/A".to_owned(),
+        DataRef::Error(_) => UNCLEAR.to_owned(),
+        DataRef::DateTime(time) if !DAYS.iter().any(|days| days.contains(&time.as_f64())) => {
+            time.as_f64().to_string()
+        }
         DataRef::DateTime(time) => match time.to_ymd_hms_milli() {
             (year, month, day, 0, 0, 0, 0) => format!("{year:04}-{month:02}-{day:02}"),
             (year, month, day, hour, minute, second, _) => {

@@ -4,23 +4,27 @@
 //! through the code of the command that would change it. A mapping's record is first written as a list's row, so
 //! both kinds of sheet take one path.
 //!
-//! A sheet may be older than the ledger. So a missing row ends nothing, and a row that would undo a change that was
-//! made elsewhere is a conflict.
+//! A sheet may be older than the ledger. So a missing row ends nothing, and a row that would undo a later change is a
+//! conflict.
 
 pub mod catalogue;
 mod cells;
 pub mod grants;
+mod stamp;
 mod undoing;
 
-use muniment_client::Class;
+use muniment_client::{Class, Dossier};
 use muniment_core::record;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, Record};
 
+use self::cells::Cells;
+pub use self::stamp::{STAMP, stamp};
 use crate::RefusalKind::Invalid;
 use crate::{Draft, Error, Result, Sharing};
 
-/// The actor of the changes that sheets make. Ledgers have it, so it must not change.
+/// The actor of the records that sheets make, unless a mapping names another for a new entry or grant.
+/// Ledgers have it, so it must not change.
 const SYSTEM: &str = "system:muniment-sheet";
 
 /// One row of a sheet.
@@ -34,6 +38,17 @@ pub struct Row {
     pub mapped: Option<Box<Record>>,
     /// What earlier imports may have made of it, with other spellings of its names.
     pub formers: Vec<Body>,
+}
+
+impl Row {
+    /// The actor of the entry or grant that it would record.
+    fn actor(&self) -> Actor {
+        self.mapped.as_ref().and_then(|record| record.actor.clone()).unwrap_or_else(own_actor)
+    }
+}
+
+fn own_actor() -> Actor {
+    Actor { system: SYSTEM.to_owned(), ..Actor::default() }
 }
 
 /// What becomes of a row.
@@ -84,16 +99,34 @@ fn refused(error: Error) -> Result<Verdict> {
 
 impl Sharing<'_> {
     /// Completes the draft of a new entry or grant.
-    fn as_issued(&self, mut draft: Draft, row: &Row) -> Result<Draft> {
+    fn as_issued(&self, mut draft: Draft, columns: &'static [&'static str], row: &Row) -> Result<Draft> {
         if let Some(mapped) = &row.mapped {
             draft.record = Record { body: draft.record.body, ..Record::clone(mapped) };
+        }
+        draft.record.actor = Some(row.actor());
+
+        let supervisor = Cells { columns, row, listed: Vec::new() }.text(stamp::CONFIDENTIAL);
+        if !supervisor.is_empty() {
+            self.make_confidential(&mut draft, &supervisor)?;
         }
         self.ensure_writable(&draft.record).map(|()| draft)
     }
 
+    /// Fails if a row would make a recorded entry or grant confidential, or open.
+    fn ensure_same_secrecy(&self, cells: &Cells<'_>, dossier: &Dossier) -> Result<()> {
+        let [recorded, _] = stamp(&self.bureaus, &dossier.first, &dossier.later);
+        let stated = cells.changed(stamp::CONFIDENTIAL, |text| Ok(text.to_owned()))?;
+
+        if stated.is_some_and(|stated| stated.is_empty() != recorded.is_empty()) {
+            let remedy = format!("the ledger has {recorded:?}, and only a new entry or grant can differ");
+            return Err(cells.fault(stamp::CONFIDENTIAL, &remedy));
+        }
+        Ok(())
+    }
+
     /// Completes the draft of a change. Its reason is only a remark, so a bad one is left out.
     fn as_changed(&self, mut draft: Draft) -> Result<Draft> {
-        draft.record.actor = Some(Actor { system: SYSTEM.to_owned(), ..Actor::default() });
+        draft.record.actor = Some(own_actor());
         let Err(fault) = self.ensure_writable(&draft.record) else { return Ok(draft) };
 
         match &mut draft.record.body {

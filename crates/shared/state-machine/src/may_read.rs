@@ -11,9 +11,9 @@
 //! A bureau can record objects alone, so two limits keep it from gaining access to others' records that way:
 //!
 //! - An object counts only for records that come after it.
-//! - Having recorded an object gives no right to a confidential record. The bureau must be named. The
+//! - Having recorded an object gives no right to a confidential record. The bureau must be named. One
 //!   exception is an authorisation: the record's submitter chose to cite it, and its grantor could name any
-//!   bureau as processor.
+//!   bureau as processor. An answer to an objection is another, since it is addressed to the objector.
 
 use std::borrow::Cow;
 
@@ -359,7 +359,9 @@ impl<'a> Reader<'a> {
             Body::DataRecalled(body) => self.owns(&body.provider) || under(body.authorisation.as_ref()),
             Body::DataDestroyed(body) => self.owns(&body.consumer) || under(body.authorisation.as_ref()),
             Body::ObjectionRaised(body) => self.owns(&body.provider),
-            Body::ObjectionAnswered(body) => self.is_party_of_objection(body.objection.as_ref()),
+            Body::ObjectionAnswered(body) => {
+                Self { is_confidential: false, ..*self }.is_party_of_objection(body.objection.as_ref())
+            }
             Body::DisputeOpened(body) => self.is_party_of_objection(body.objection.as_ref()),
             Body::DisputeEscalated(body) => self.is_party_of_dispute(body.dispute.as_ref()),
             Body::DisputeDecided(body) => self.is_party_of_dispute(body.dispute.as_ref()),

@@ -33,7 +33,7 @@ export function useFindingColumns(): SheetColumn<ListedFinding>[] {
   return [
     [common.record, ({ leaf }) => leaf],
     [common.occurred, ({ occurred_at_ms }) => timeCell(occurred_at_ms)],
-    [common.accepted, ({ accepted_at_ms }) => timeCell(accepted_at_ms)],
+    [text.lastChange, ({ accepted_at_ms }) => timeCell(accepted_at_ms)],
     [csv.zone, () => zone],
     [text.finding, ({ type, state }) => (state === "established" ? types : topics)[type]],
     [text.status, words.state],

@@ -39,7 +39,7 @@ export function FindingTable({
   );
   const columns: Column<ListedFinding>[] = [
     {
-      name: byAcceptance ? common.accepted : common.record,
+      name: byAcceptance ? text.lastChange : common.record,
       cell: ({ leaf, occurred_at_ms, accepted_at_ms }) => (
         <div class="lines">
           {link(leaf)}

@@ -56,11 +56,14 @@ struct Grant {
     state: String,
     terms: Terms,
     from_ms: u64,
+    /// The leaf that states its terms.
+    version: u64,
 }
 
 #[derive(Debug)]
 struct Row {
     leaf: Option<u64>,
+    version: Option<u64>,
     state: String,
     terms: Terms,
     /// The day in January 2026 on which it starts.
@@ -115,7 +118,12 @@ impl Office {
             let state = found["state"].as_str().unwrap().to_owned();
             (
                 found["leaf"].as_u64().unwrap(),
-                Grant { state, terms, from_ms: stated["valid_from_ms"].as_u64().unwrap() },
+                Grant {
+                    state,
+                    terms,
+                    from_ms: stated["valid_from_ms"].as_u64().unwrap(),
+                    version: stated["leaf"].as_u64().unwrap(),
+                },
             )
         };
         listed.as_array().unwrap().iter().map(grant).collect()
@@ -143,7 +151,7 @@ impl Office {
         *self.added.entry(terms.data_set.clone()).or_default() += 1;
 
         let day = self.one_of(&[1, 1, 15]);
-        self.rows.push(Row { leaf: None, state: "in force".to_owned(), terms, day });
+        self.rows.push(Row { leaf: None, version: None, state: "in force".to_owned(), terms, day });
     }
 
     fn edit(&mut self, ledger: &BTreeMap<u64, Grant>) {
@@ -161,6 +169,7 @@ impl Office {
                 // The clerk copies the row from a fresh list.
                 (7..=9, Some((leaf, grant))) => {
                     row.leaf = self.mapping.is_empty().then_some(*leaf);
+                    row.version = Some(grant.version);
                     row.state.clone_from(&grant.state);
                     row.terms = grant.terms.clone();
                     row.day = usize::try_from((grant.from_ms - 1_767_225_600_000) / 86_400_000).unwrap() + 1;
@@ -182,8 +191,9 @@ impl Office {
     fn saved(&mut self) -> String {
         let rows = std::mem::take(&mut self.rows);
         let line = |row: &Row| {
-            let Row { leaf, state, terms, day, .. } = row;
-            let leaf = leaf.map(|leaf| leaf.to_string()).unwrap_or_default();
+            let Row { leaf, version, state, terms, day } = row;
+            let [leaf, version] =
+                [leaf, version].map(|leaf| leaf.map(|leaf| leaf.to_string()).unwrap_or_default());
             let from =
                 self.one_of(&["2026-01-DAY 09:30:15", "2026/1/DAY 9:30"]).replace("DAY", &day.to_string());
             let year = YEARS.iter().find(|(_, end_ms)| Some(*end_ms) == terms.to_ms);
@@ -193,12 +203,15 @@ impl Office {
             let quota = (terms.quota > 0).then(|| format!("{}{}", terms.quota, self.one_of(&["", ".0"])));
 
             let [to, quota] = [to, quota].map(Option::unwrap_or_default);
-            format!("{leaf},{state},,bozhou,{},{from},{to},,\"{purposes}\",{quota},,,,\r\n", terms.data_set)
+            format!(
+                "{leaf},{state},,bozhou,{},{from},{to},,\"{purposes}\",{quota},,,,,{version}\r\n",
+                terms.data_set
+            )
         };
 
         let lines = String::from_iter(rows.iter().map(line));
         self.rows = rows;
-        format!("{GRANTS}\r\n{lines}")
+        format!("{GRANTS},version\r\n{lines}")
     }
 
     /// Writes the records that the commands would.

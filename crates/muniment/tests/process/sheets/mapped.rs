@@ -63,13 +63,21 @@ fn a_row_amends_the_grant_with_its_start_and_doubles_no_other() {
     let clerk = with(GRANTS);
     clerk.ok("authorisation grant --to bozhou --data-set births --purpose care --from 2026-01-01 --quota 7");
 
-    let other_start = clerk.import(&grants("care,2026-02-01,"), WRITE).expect_code(2);
-    assert_has(&other_start.stderr, "gives this grantee this data too");
+    for row in ["care,2026-02-01,", "aid,2026-01-01,"] {
+        assert_has(
+            &clerk.import(&grants(row), WRITE).expect_code(2).stderr,
+            "gives this grantee this data too",
+        );
+    }
 
-    clerk.import(&grants("\"care,aid\",2026-01-01,"), WRITE).expect_code(0);
+    for second in ["audit", "\"audit,aid\""] {
+        clerk
+            .import(&grants(&format!("care,2026-01-01,2099-12-31\n{second},2026-01-01,")), WRITE)
+            .expect_code(0);
+    }
     let listed = clerk.grants();
-    assert_has(&listed, ",\"aid; care\",7,");
-    assert_eq!(listed.lines().count(), 2);
+    assert_has(&listed, "2099-12-31T16:00:00.000Z,,care,7,");
+    assert_eq!(listed.lines().count(), 3);
     assert_eq!(clerk.flags("--purpose aid --rows 1"), json!([]));
 }
 
@@ -82,6 +90,7 @@ fn a_limit_is_never_lost_or_shortened() {
         ("purposes,from,有效期至\ncare,2026-01-01,2026-06-30\n".to_owned(), "no column `until`"),
         ("from,until\n2026-01-01,2026-06-30\n".to_owned(), "no column `purposes`"),
         (grants("care,2026-01-01,2026-06-30 00:00:00"), "precision"),
+        (grants("#N/A,2026-01-01,"), "a formula without a result"),
     ] {
         assert_has(&clerk.import(&sheet, WRITE).expect_code(2).stderr, expected);
     }

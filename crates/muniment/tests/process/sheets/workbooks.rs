@@ -144,8 +144,17 @@ fn a_workbook_gives_its_values_and_its_row_numbers() {
     assert_has(&plan, "(book.xlsx: line 5)");
     assert_eq!(plan.matches("from 2026-01-01 until 2026-12-31").count(), 2, "{plan}");
 
-    let uncomputed = sheet(&format!(r#"{cells}<c r="C5"><f>B5+365</f></c>"#));
-    assert_has(&import(&[&uncomputed]).expect_code(2).stderr, "line 5, field `until`");
+    let wide = format!(r#"{}<mergeCells><mergeCell ref="B5:C5"/></mergeCells>"#, sheet(&cells));
+    let formula =
+        |place: &str, result: &str| sheet(&format!(r#"{cells}<c r="{place}"><f>B5+365</f>{result}</c>"#));
+    for (unclear, expected) in [
+        (wide, "line 5, field `until`"),
+        (formula("C5", ""), "line 5, field `until`"),
+        (formula("A5", "<v>0</v>"), "line 5: column `purposes`"),
+        (sheet(&format!("{cells}{}", day("C5", 20_271_231))), "line 5, field `until`"),
+    ] {
+        assert_has(&import(&[&unclear]).expect_code(2).stderr, expected);
+    }
     assert_has(&import(&[&merged, &merged]).expect_code(2).stderr, "\"S1\" and \"S2\" both have values");
 }
 
@@ -160,8 +169,8 @@ fn a_workbook_past_a_limit_is_refused_in_little_memory() {
     let entry = misstated.windows(4).rposition(|bytes| bytes == b"PK\x01\x02").unwrap();
     misstated[entry + 24..entry + 28].copy_from_slice(&[100, 0, 0, 0]);
 
-    let repeated = String::from_iter((4..300).map(|row| format!(r#"<c r="A{row}" t="s"><v>0</v></c>"#)));
-    let long_string = format!("<sst><si><t>{}</t></si></sst>", "x".repeat(1 << 20));
+    let repeated = String::from_iter((4..900).map(|row| format!(r#"<c r="A{row}" t="s"><v>0</v></c>"#)));
+    let long_string = format!("<sst><si><t>{}</t></si></sst>", "x".repeat(200_000));
 
     for (book, expected) in [
         (workbook(&[&sheet(&text("XFD1048576", "x"))], &[]), "beyond 500000 rows or 256 columns"),
@@ -170,6 +179,7 @@ fn a_workbook_past_a_limit_is_refused_in_little_memory() {
             "its values have over 128 MiB",
         ),
         (empty_strings, "too large once it is unpacked"),
+        (workbook(&[&sheet(&text("A4", &"x".repeat(1 << 20)))], &[]), "too large once it is unpacked"),
         (misstated, "workbook"),
         (b"PK\x03\x04 and no more".to_vec(), "no readable .xlsx workbook"),
     ] {

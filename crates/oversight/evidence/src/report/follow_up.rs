@@ -86,7 +86,12 @@ pub(super) fn add(table: &mut Table, (package, directory): (&Package, &Directory
         || !cases.is_empty()
         || package.follow_up.is_case(proven.index)
     {
-        table.row("答复", "Replies", Html::both("证据包中没有答复", "no reply in this package"));
+        // A package does not show which reports are one exchange, so a reply stands only beside those that it names.
+        let none = Html::both(
+            "证据包中没有答复指明此记录；另见同一次交换的其他报告（如有）",
+            "no reply in this package names this record; see also any other report of its exchange",
+        );
+        table.row("答复", "Replies", none);
     }
     if !cases.is_empty() {
         table.row("案件", "Cases", lines(&cases));

@@ -222,7 +222,7 @@ impl Review {
                 utc(UnixMillis(at_ms))
             ),
             format!("a last use is shown only within those {unused_days} days: for more, raise --unused"),
-            "the rows are one member's counters of today, and are NOT PROVEN".to_owned(),
+            "the rows are one member's counters of today, and are NOT PROVEN; without a quota they are as first reported".to_owned(),
             format!("grants: {}", self.basis),
         ]
     }
@@ -307,7 +307,7 @@ impl Reviewed {
             list(&terms.items, "all"),
             list(&terms.purposes, "any"),
             if terms.amended { terms.leaf.to_string() } else { String::new() },
-            day(self.ends_at_ms),
+            day(self.ends_at_ms.map(|end| end.saturating_sub(1))),
             rows(&self.provider),
             rows(&self.consumer),
             last_use(&self.provider),

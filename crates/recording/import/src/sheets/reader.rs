@@ -7,7 +7,7 @@ use muniment_core::v1::record::Body;
 use muniment_log_parser::{Import, IntakeError, Mapping, Position, RowError, Rows, Status, Table};
 use muniment_reader::grant::GrantState;
 use muniment_sharing::Sharing;
-use muniment_sharing::sheet::{Row, catalogue, grants};
+use muniment_sharing::sheet::{Row, STAMP, catalogue, grants};
 
 use crate::reader::{Source, no_rows_message};
 use crate::register::Origin;
@@ -65,7 +65,7 @@ impl<'a> Reader<'a> {
             let at = Position { line: line as u64, events_before: 0 };
 
             // An absent cell would mean "no limit".
-            if positions.iter().any(|position| *position >= cells.len()) {
+            if positions.iter().flatten().any(|position| *position >= cells.len()) {
                 let counts = format!("{} cells, and the header {}", cells.len(), table.columns.len());
                 self.reject(&format_args!(
                     "{}: {at}: it has {counts}: add the missing ones",
@@ -74,14 +74,14 @@ impl<'a> Reader<'a> {
                 continue;
             }
 
-            let cells = positions.iter().map(|position| Some(std::mem::take(&mut cells[*position])));
+            let cells = positions.iter().map(|position| position.map(|at| std::mem::take(&mut cells[at])));
             self.add(&source, at, Row { cells: cells.collect(), ..Row::default() })?;
         }
         Ok(())
     }
 
     /// Where a table has each of its list's columns. A renamed one would lose a limit or a revocation.
-    fn positions(&mut self, table: &Table) -> Result<Vec<usize>, String> {
+    fn positions(&mut self, table: &Table) -> Result<Vec<Option<usize>>, String> {
         let has_grants = table.column("grantee")?.or(table.column("data_sets")?).is_some();
         let (register, columns) = if has_grants {
             (Register::Grants, grants::COLUMNS)
@@ -89,8 +89,9 @@ impl<'a> Reader<'a> {
             (Register::Catalogue, catalogue::COLUMNS)
         };
 
-        let position = |name: &&str| {
-            table.column(name)?.ok_or_else(|| format!("it has no column `{name}`. {NOT_A_LIST}"))
+        let position = |name: &&str| match table.column(name)? {
+            None if !STAMP.contains(name) => Err(format!("it has no column `{name}`. {NOT_A_LIST}")),
+            found => Ok(found),
         };
         let positions = columns.iter().map(position).collect::<Result<_, _>>()?;
 

@@ -1,12 +1,13 @@
 //! Collects a sheet's cells as CSV.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::io;
 
 use calamine::Dimensions;
 use muniment_core::cells::LINE_BREAK;
 
-use super::{BYTES_MAX, MIB, refusal, too_large};
+use super::{BYTES_MAX, MIB, UNCLEAR, refusal, too_large};
 use crate::input::MARK;
 
 const ROWS_MAX: u32 = 500_000;
@@ -21,22 +22,22 @@ pub(super) struct Text {
     /// The cells of the row that follows them.
     row: Vec<String>,
     bytes: u64,
-    /// The last row of each merged range, by its first cell. Only that cell has the value.
-    merged: BTreeMap<Place, u32>,
-    /// By column, a merged value that also belongs to further rows, and the last of them.
-    carried: BTreeMap<usize, (String, u32)>,
+    /// The merged ranges that have not begun, the last first.
+    merged: Vec<Dimensions>,
+    /// Those that have, by their first column, each with its first cell. Only that one shows.
+    open: BTreeMap<u32, (Dimensions, String)>,
 }
 
 impl Text {
-    pub(super) fn new(merged: Vec<Dimensions>) -> Self {
-        let tall = merged.into_iter().filter(|range| range.end.0 > range.start.0);
-        let merged = tall.map(|range| (range.start, range.end.0)).collect();
+    pub(super) fn new(mut merged: Vec<Dimensions>) -> Self {
+        merged.retain(|range| range.start.1 < COLUMNS_MAX);
+        merged.sort_unstable_by_key(|range| Reverse(range.start));
 
-        Self { lines: Vec::new(), row: Vec::new(), bytes: 0, merged, carried: BTreeMap::new() }
+        Self { lines: Vec::new(), row: Vec::new(), bytes: 0, merged, open: BTreeMap::new() }
     }
 
     /// Adds a cell. Rows must come in order.
-    pub(super) fn add(&mut self, place @ (row, column): Place, value: &str) -> io::Result<()> {
+    pub(super) fn add(&mut self, (row, column): Place, value: &str) -> io::Result<()> {
         if row >= ROWS_MAX || column >= COLUMNS_MAX {
             return Err(too_large(format_args!(
                 "it has values beyond {ROWS_MAX} rows or {COLUMNS_MAX} columns"
@@ -50,28 +51,42 @@ impl Text {
             self.end_row()?;
         }
 
-        let cell = quoted(value);
-        if let Some(last_row) = self.merged.get(&place) {
-            self.carried.insert(column as usize, (cell.clone(), *last_row));
-        }
-        self.set(column as usize, cell)
+        self.set(column as usize, quoted(value))
     }
 
     fn set(&mut self, column: usize, cell: String) -> io::Result<()> {
-        self.count(cell.len())?;
+        self.count(cell.len() + 1)?;
 
         self.row.resize(self.row.len().max(column + 1), String::new());
         self.row[column] = cell;
         Ok(())
     }
 
-    fn end_row(&mut self) -> io::Result<()> {
+    /// A merged value counts for each of its rows. For which of several columns it counts is unclear.
+    fn fill_merged(&mut self) -> io::Result<()> {
         let row = self.lines.len();
-        self.carried.retain(|_, (_, last_row)| *last_row as usize >= row);
 
-        let is_blank = self.row.is_empty();
-        for (column, (cell, _)) in self.carried.clone().into_iter().filter(|_| !is_blank) {
-            self.set(column, cell)?;
+        while let Some(range) = self.merged.pop_if(|range| range.start.0 as usize <= row) {
+            let is_in_row = range.start.0 as usize == row;
+            let first = self.row.get(range.start.1 as usize).filter(|_| is_in_row);
+            self.open.insert(range.start.1, (range, first.cloned().unwrap_or_default()));
+        }
+        self.open.retain(|_, (range, _)| range.end.0 as usize >= row);
+
+        for (column, (range, first)) in self.open.clone() {
+            let further = if first.is_empty() { "" } else { UNCLEAR };
+            self.set(column as usize, first)?;
+
+            for column in column + 1..=range.end.1.min(COLUMNS_MAX - 1) {
+                self.set(column as usize, further.to_owned())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn end_row(&mut self) -> io::Result<()> {
+        if !self.row.is_empty() {
+            self.fill_merged()?;
         }
 
         let cells = std::mem::take(&mut self.row);

@@ -10,6 +10,7 @@ use muniment_core::v1::{CataloguePublished, CatalogueUpdated};
 use self::row::EntryRow;
 pub use self::row::{COLUMNS, listed, mapped};
 use super::cells::Cells;
+use super::stamp::Seen;
 use super::undoing::ensure_undoes_nothing;
 use super::{Planned, Row, Verdict};
 use crate::RefusalKind::{Conflict, Invalid};
@@ -92,9 +93,14 @@ impl Sharing<'_> {
                     "no such entry is recorded, so nothing is withdrawn: check the code, or remove the row",
                 ));
             }
-            let drafts = vec![self.as_issued(self.draft_entry(wanted).await?, row)?];
+            let drafts = vec![self.as_issued(self.draft_entry(wanted).await?, COLUMNS, row)?];
             return Ok(Planned { verdict: Verdict::Changed, drafts, before: None });
         };
+
+        let cells = Cells { columns: COLUMNS, row, listed: Vec::new() };
+        if !is_withdrawn {
+            self.ensure_same_secrecy(&cells, &known.dossier)?;
+        }
 
         let draft = match (known.state() == EntryState::Withdrawn, is_withdrawn) {
             (true, true) => return Ok(Planned::default()),
@@ -107,7 +113,7 @@ impl Sharing<'_> {
             (false, true) => self.withdraw_entry(known, reason).await?,
             (false, false) if wanted == known.current => return Ok(Planned::default()),
             (false, false) => {
-                self.ensure_follows(known, &wanted)?;
+                self.ensure_follows(known, &wanted, Seen::of(&cells)?)?;
                 self.draft_update(known, wanted).await?
             }
         };
@@ -128,7 +134,7 @@ impl Sharing<'_> {
         self.publish(&entry.data_set, Some(&entry.provider), description).await
     }
 
-    fn ensure_follows(&self, known: &Entry, wanted: &CataloguePublished) -> Result<()> {
+    fn ensure_follows(&self, known: &Entry, wanted: &CataloguePublished, seen: Seen) -> Result<()> {
         if wanted.provider != known.current.provider {
             return Err(Conflict.because(format!(
                 "the provider of {} is {}, which cannot be changed: correct the row, or give it a new code",
@@ -143,7 +149,7 @@ impl Sharing<'_> {
             | Body::CatalogueUpdated(CatalogueUpdated { entry: Some(entry) }) => Some((found, cells(entry))),
             _ => None,
         });
-        ensure_undoes_nothing(COLUMNS, &Vec::from_iter(versions), &cells(wanted), "catalogue update")
+        ensure_undoes_nothing(COLUMNS, &Vec::from_iter(versions), (&cells(wanted), seen), "catalogue update")
     }
 }
 

@@ -18,7 +18,7 @@ pub(super) fn guarded(text: &str) -> String {
     let may_be_number = text.contains(char::is_numeric) && letters <= LETTERS_MAX;
     let is_truth = ["true", "false"].iter().any(|truth| text.eq_ignore_ascii_case(truth));
 
-    let needs_guard = may_be_number || is_truth || text.starts_with('\'') || is_damaged(text);
+    let needs_guard = may_be_number || is_truth || text.starts_with('\'');
     if needs_guard { format!("'{text}") } else { text.to_owned() }
 }
 
@@ -43,7 +43,7 @@ pub(super) fn truth(text: &str) -> Result<bool, String> {
 
 /// A state or another choice, as it is compared.
 pub(super) fn word(text: &str) -> String {
-    cells::one_line(&text.to_lowercase().replace(['-', '_'], " "))
+    cells::one_line(&text.to_lowercase()).replace(['-', '_'], " ")
 }
 
 pub(super) struct Cells<'a> {
@@ -82,8 +82,9 @@ impl Cells<'_> {
             return Ok(None);
         }
 
-        if is_damaged(cell) && !cell.starts_with('\'') {
-            let remedy = "a spreadsheet has damaged it: type it again, and save the sheet as .xlsx";
+        if is_damaged(&unguarded(cell)) {
+            let remedy = "it is merged across columns, has a formula without a result, or has lost characters: type its \
+                 value, and save the sheet as .xlsx";
             return Err(self.fault(column, remedy));
         }
         parse(&unguarded(cell)).map(Some).map_err(|remedy| self.fault(column, &remedy))

@@ -7,9 +7,11 @@ mod terms;
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use muniment_core::LeafIndex;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
 use muniment_reader::grant::GrantState;
+use muniment_reader::words::time;
 use prost::Message as _;
 
 use self::pairing::{Pairing, pair};
@@ -92,7 +94,7 @@ impl<'a> Planner<'a> {
         }
 
         let draft = sharing.draft_grant_beside(terms, &self.recorded.parallel_to(row)).await?;
-        let drafts = vec![sharing.as_issued(draft, &self.rows[row.index])?];
+        let drafts = vec![sharing.as_issued(draft, COLUMNS, &self.rows[row.index])?];
         Ok(Planned { verdict: Verdict::Changed, drafts, before: None })
     }
 
@@ -159,6 +161,13 @@ impl<'a> Planner<'a> {
         let last = grant.history.iter().rfind(|event| event.action == "resumed");
         if let Some(resumption) = last.filter(|_| step == Step::Suspend) {
             let leaf = resumption.leaf;
+            if row.seen.precedes(LeafIndex(leaf)) {
+                return Err(Conflict.because(format!(
+                    "the row is older than the resumption at leaf {leaf}. To suspend the grant again, run \
+                     `muniment authorisation suspend {}`",
+                    grant.leaf()
+                )));
+            }
             draft
                 .warnings
                 .push(format!("it was resumed at leaf {leaf}: check that this is a new suspension"));
@@ -185,7 +194,7 @@ impl<'a> Planner<'a> {
         ensure_undoes_nothing(
             COLUMNS,
             &versions,
-            &cells(&wanted),
+            (&cells(&wanted), row.seen),
             &format!("authorisation amend {}", grant.leaf()),
         )?;
 
@@ -199,7 +208,9 @@ impl<'a> Planner<'a> {
             )));
         }
 
-        let draft = sharing.amend(grant, changes, None, row.reason.clone()).await?;
+        let mut draft = sharing.amend(grant, changes, None, row.reason.clone()).await?;
+        let revoked_from = grant.authorisation.revoked_from;
+        draft.warnings.extend(revoked_from.map(|from| format!("it is still revoked from {}", time(from))));
         sharing.as_changed(draft).map(Some)
     }
 }

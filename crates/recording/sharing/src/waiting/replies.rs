@@ -84,7 +84,16 @@ impl Sharing<'_> {
                 let what = format!("{}, for {}", terms.data_sets.join(", "), terms.purposes.join(", "));
                 let topic =
                     Topic { data_sets: terms.data_sets, text: terms.purposes.join(", "), grant: None };
-                add(Task { topic, end, ..self.task(TaskKind::Application, &dossier, what, Some(due)) })?;
+                let task = Task { topic, end, ..self.task(TaskKind::Application, &dossier, what, Some(due)) };
+
+                // Only a name's owner can read a confidential record, so no other bureau can be late with it.
+                let is_received =
+                    !dossier.first.stub.confidential || self.parties.owner(&dossier.provider).is_some();
+                if is_received {
+                    add(task)?;
+                } else if selection.bureau.is_none() {
+                    add(Task { owed_by: None, due: None, ..task })?;
+                }
             }
         }
         Ok(())

@@ -353,8 +353,9 @@ fn recording_an_object_opens_no_earlier_record_and_only_confidential_ones_citing
             assert!(!found(LeafIndex(1), v1::Visibility::Unspecified), "an earlier {}", row.name);
             let cites_grant = terms_of(&record(body.clone(), v1::Visibility::Hidden), row.kind)
                 .contains(&Term::authorisation(AUTHORISATION));
-            assert_eq!(found(LATER, v1::Visibility::Hidden), cites_grant, "a hidden {}", row.name);
-            assert_eq!(found(LATER, v1::Visibility::Deferred), cites_grant, "a deferred {}", row.name);
+            let is_addressed = cites_grant || row.kind == Kind::ObjectionAnswered;
+            assert_eq!(found(LATER, v1::Visibility::Hidden), is_addressed, "a hidden {}", row.name);
+            assert_eq!(found(LATER, v1::Visibility::Deferred), is_addressed, "a deferred {}", row.name);
             gained.extend(found(LATER, v1::Visibility::Unspecified).then_some(row.kind));
         }
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use anyhow::bail;
 use muniment_client::Client;
+use muniment_core::record;
 use muniment_core::v1::record::Body;
 use muniment_import::{Report, Sheet};
 use muniment_io::{UsageError, console, now};
@@ -165,6 +166,10 @@ fn steps(sharing: &Sharing<'_>, place: &impl Display, planned: &Planned) -> Vec<
         };
 
         let mut values = values(sharing, planned.before.as_ref(), body);
+        if record::is_confidential(&draft.record) {
+            let new = format!("supervised by {}", sharing.bureaus.label(draft.record.supervisor));
+            values.push(Value { name: "confidential", old: None, new });
+        }
         values.extend((!reason.is_empty()).then(|| Value {
             name: "reason",
             old: None,

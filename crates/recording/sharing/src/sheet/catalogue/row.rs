@@ -6,6 +6,7 @@ use muniment_core::v1::{CataloguePublished, Item, ShareClass, SharingMode};
 use crate::catalogue::{Description, Entry, EntryState, mode_name, share_class_name};
 use crate::sheet::Row;
 use crate::sheet::cells::{Cells, JOINER, guarded, truth, word, yes_or_no};
+use crate::sheet::stamp::{CONFIDENTIAL, STAMP, VERSION};
 use crate::{Result, Sharing, typed};
 
 /// The columns of a list of entries.
@@ -20,16 +21,18 @@ pub const COLUMNS: &[&str] = &[
     "modes",
     "personal_data",
     "reason",
+    CONFIDENTIAL,
+    VERSION,
 ];
 
 /// The field of a mapping that fills each of [`COLUMNS`].
-const FIELDS: [&str; COLUMNS.len()] =
+const FIELDS: [&str; COLUMNS.len() - STAMP.len()] =
     ["data_set", "provider", "", "share_class", "title", "condition", "items", "", "personal_data", ""];
 
 const MODES: [SharingMode; 4] =
     [SharingMode::Interface, SharingMode::File, SharingMode::Database, SharingMode::Verification];
 
-/// An entry's cells under [`COLUMNS`].
+/// An entry's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp).
 #[must_use]
 pub fn listed(sharing: &Sharing<'_>, entry: &CataloguePublished, state: EntryState) -> Vec<String> {
     let item = |Item { code, name, .. }: &Item| {

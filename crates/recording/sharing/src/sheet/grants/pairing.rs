@@ -8,6 +8,7 @@ use std::collections::HashMap;
 use super::recorded::{Recorded, is_suspended};
 use super::row::{GrantRow, State};
 use crate::grant::Grant;
+use crate::sheet::stamp::Seen;
 
 pub(super) enum Pairing {
     /// A position in [`Recorded::grants`].
@@ -90,7 +91,8 @@ impl Pairs<'_> {
         let mut choices = Vec::new();
         let mut suitors: HashMap<usize, usize> = HashMap::new();
 
-        for index in self.left() {
+        // In a list, a row without a number is meant as a new grant.
+        for index in self.left().into_iter().filter(|index| self.rows[*index].seen == Seen::Unknown) {
             let row = &self.rows[index];
             let mut fitting = candidates(self, row);
             fitting
@@ -107,14 +109,14 @@ impl Pairs<'_> {
         }
     }
 
-    /// The grants that a row may give other data sets or purposes. If a stopped one has no row, this may be its row,
-    /// and must not bring its terms to another.
+    /// The grants that a row may give other data sets or purposes: those that a sheet has made. If a stopped one has no
+    /// row, this may be its row, and must not bring its terms to another.
     fn of_other_scope(&self, row: &GrantRow) -> Vec<usize> {
         // A grant is not stopped on a guess.
         if row.state.is_stopped() {
             return Vec::new();
         }
-        let related = self.recorded.sharing_data(&row.parties, &row.data_sets);
+        let mut related = self.recorded.sharing_data(&row.parties, &row.data_sets);
 
         let is_unlisted = |position: &usize| !self.claims.contains_key(position);
         let stopped = Vec::from_iter(
@@ -122,6 +124,7 @@ impl Pairs<'_> {
         );
         let are_all_stopped = related.iter().copied().filter(is_unlisted).count() == stopped.len();
 
+        related.retain(|position| is_imported_like(self.grant(*position), row));
         if stopped.is_empty() || are_all_stopped { related } else { Vec::new() }
     }
 
@@ -153,11 +156,16 @@ impl Pairs<'_> {
         };
         let leaf = self.grant(*related.iter().find(may_be_meant)?).leaf();
         Some(format!(
-            "grant {leaf} gives this grantee this data too, and no row is clearly its own. If this one is, give it \
-             the grant's number or its start, and change one such row at a time. For a further grant, also list \
-             grant {leaf} as it is"
+            "grant {leaf} gives this grantee this data too, and no row is clearly its own. To change it, edit a fresh \
+             list, or run `muniment authorisation amend {leaf}`. For a further grant, also list grant {leaf} as it is"
         ))
     }
+}
+
+/// Imports of release 0.5.0 wrote grants to a stream.
+fn is_imported_like(grant: &Grant, row: &GrantRow) -> bool {
+    let first = grant.dossier.first.record.as_ref();
+    first.is_some_and(|record| record.stream.is_some() || record.actor.as_ref() == Some(&row.actor))
 }
 
 /// Whether a grant is suspended, or has a revocation.

@@ -4,8 +4,8 @@ use std::collections::{BTreeSet, HashMap};
 
 use muniment_core::cells::{self, list, one_line};
 use muniment_core::limits::REPEATED_MAX;
-use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
+use muniment_core::v1::{Actor, AuthorisationGranted};
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_io::utc;
 use muniment_reader::grant::GrantState;
@@ -15,10 +15,12 @@ use super::recorded::{Parties, Recorded, first_name, parties_in};
 use super::terms::Terms;
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::catalogue::{full_codes, item_codes};
+use crate::grant::GrantFilter;
 use crate::limits::{DATA_SETS_MAX, distinct};
 use crate::names::codes;
 use crate::sheet::Row;
 use crate::sheet::cells::{Cells, JOINER, guarded, truth, word, yes_or_no};
+use crate::sheet::stamp::{CONFIDENTIAL, STAMP, Seen, VERSION};
 use crate::{Result, Sharing, typed};
 
 /// The columns of a list of grants.
@@ -37,10 +39,12 @@ pub const COLUMNS: &[&str] = &[
     "onward",
     "basis",
     "reason",
+    CONFIDENTIAL,
+    VERSION,
 ];
 
 /// The field of a mapping that fills each of [`COLUMNS`].
-const FIELDS: [&str; COLUMNS.len()] = [
+const FIELDS: [&str; COLUMNS.len() - STAMP.len()] = [
     "",
     "status",
     "grantor",
@@ -63,7 +67,8 @@ const NO_END: &str = "open";
 /// Spreadsheets round a number from here on when they save it as CSV.
 const ROUNDED_FROM: u64 = 100_000_000_000;
 
-/// A grant's cells under [`COLUMNS`]. Times are exact and in UTC, which spreadsheets leave alone.
+/// A grant's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp). Times are exact and in UTC, which
+/// spreadsheets leave alone.
 #[must_use]
 pub fn listed(leaf: LeafIndex, state: GrantState, terms: &AuthorisationGranted) -> Vec<String> {
     let valid = terms.valid.unwrap_or_default();
@@ -98,7 +103,7 @@ pub fn mapped(
     fills: impl Fn(&str) -> bool,
 ) -> Vec<Option<String>> {
     let mut cells = listed(LeafIndex(0), state, terms);
-    cells[COLUMNS.len() - 1] = guarded(reason);
+    cells[FIELDS.len() - 1] = guarded(reason);
 
     cells.into_iter().zip(FIELDS).map(|(cell, field)| fills(field).then_some(cell)).collect()
 }
@@ -137,6 +142,9 @@ pub(super) struct GrantRow {
     /// Its position in [`Recorded::grants`], if the row has its number.
     pub(super) known: Option<usize>,
     pub(super) state: State,
+    pub(super) seen: Seen,
+    /// Who its new grant would be from.
+    pub(super) actor: Actor,
     pub(super) grantor: String,
     pub(super) grantee: String,
     pub(super) parties: Parties,
@@ -177,7 +185,9 @@ fn end(text: &str) -> Result<u64, String> {
 
 fn code_list(text: &str) -> Result<Vec<String>, String> {
     let typed = list(text).map(typed::one_code).collect::<Result<Vec<_>, _>>()?;
-    if typed.is_empty() && !text.is_empty() {
+    let means_all =
+        |code: &String| ["any", "all", "*", "-", "/", "全部", "不限", "无"].contains(&&*code.to_lowercase());
+    if typed.is_empty() && !text.is_empty() || typed.iter().any(means_all) {
         return Err("give values, or leave it empty to allow all".to_owned());
     }
     Ok(codes(&typed))
@@ -207,7 +217,9 @@ impl<'a> RowReader<'a> {
         } else {
             let number = cells::whole_number(&leaf).map(LeafIndex);
             match number.and_then(|leaf| self.recorded.position(leaf)) {
-                None if self.is_foreign(&cells.text("grantor")) => return Ok(None),
+                None if self.is_foreign(&cells.text("grantor")) || self.is_readable(number).await? => {
+                    return Ok(None);
+                }
                 None => {
                     return Err(
                         cells.fault("leaf", "your bureau gave no such grant: leave it empty for a new one")
@@ -225,18 +237,31 @@ impl<'a> RowReader<'a> {
 
         cells.listed = listed(grant.leaf(), GrantState::InForce, recorded);
         let mut terms = Terms::default();
+        let mut seen = Seen::Unknown;
         if !leaf.is_empty() {
             self.ensure_same_parties(&cells, recorded)?;
         }
         // No other cell may hold back a revocation.
         if !leaf.is_empty() && state != State::Revoked {
+            self.sharing.ensure_same_secrecy(&cells, &grant.dossier)?;
+            seen = Seen::of(&cells)?;
             terms = self.terms(&cells, &recorded.data_sets).await?;
+        }
+
+        let was_covered = |code: &String| grant.versions.iter().any(|terms| terms.data_sets.contains(code));
+        if terms.data_sets.as_ref().is_some_and(|codes| !codes.iter().any(was_covered)) {
+            let remedy = format!(
+                "grant {leaf} has none of these: correct the row, or empty its `leaf` for a new grant"
+            );
+            return Err(cells.fault("data_sets", &remedy));
         }
 
         Ok(Some(GrantRow {
             index,
             known,
             state,
+            seen,
+            actor: row.actor(),
             grantor: recorded.grantor.clone(),
             grantee: recorded.grantee.clone(),
             parties: parties_in(self.sharing, recorded),
@@ -271,13 +296,33 @@ impl<'a> RowReader<'a> {
             )));
         }
 
+        // A copied row still has the version of its model.
+        let seen = if Seen::of(cells)? == Seen::Unknown { Seen::Unknown } else { Seen::Nothing };
         let parties = [&grantor, &grantee].map(|name| first_name(sharing, name));
-        Ok(GrantRow { index, known: None, state, grantor, grantee, parties, data_sets, terms, reason })
+        Ok(GrantRow {
+            index,
+            known: None,
+            state,
+            seen,
+            actor: cells.row.actor(),
+            grantor,
+            grantee,
+            parties,
+            data_sets,
+            terms,
+            reason,
+        })
     }
 
     fn is_foreign(&self, grantor: &str) -> bool {
         let owner = self.sharing.parties.owner(grantor);
         grantor == WITHHELD || owner.is_some() && owner != self.sharing.client.bureau()
+    }
+
+    /// Another bureau can give a grant in a name that has no owner.
+    async fn is_readable(&self, leaf: Option<LeafIndex>) -> Result<bool> {
+        Ok(leaf.is_some()
+            && !self.sharing.grants(GrantFilter { leaf, ..GrantFilter::default() }).await?.is_empty())
     }
 
     /// The grant that an earlier import made of a row, with other spellings of its parties or its data sets.
