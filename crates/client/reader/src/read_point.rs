@@ -98,9 +98,8 @@ impl ReadPoint {
         counts: impl Fn(&Record) -> bool,
     ) -> Result<Option<LedgerRecord>> {
         let owners = Parties::read(client, Freshness::Linearizable).await?.owners;
-        let decisions = records.iter().filter_map(|record| record.body.as_ref());
-        let guarded = decisions.filter(|body| !only_restricts(body));
-        let subjects = Vec::from_iter(guarded.flat_map(|body| Subject::all_of(body, &owners)));
+        let guarded = records.iter().filter(|record| !record.body.as_ref().is_some_and(only_restricts));
+        let subjects = Vec::from_iter(guarded.flat_map(|record| Subject::all_of(record, &owners)));
         if subjects.is_empty() {
             return Ok(None);
         }
@@ -117,8 +116,7 @@ impl ReadPoint {
                 return Ok(None);
             }
 
-            let mut changed = record.body.iter().flat_map(|body| Subject::all_of(body, &owners));
-            if changed.any(|subject| subjects.contains(&subject)) {
+            if Subject::all_of(record, &owners).iter().any(|subject| subjects.contains(subject)) {
                 newest = Some(found);
             }
         }

@@ -56,7 +56,7 @@ pub(crate) async fn run(client: &Client, command: FlagCommand) -> anyhow::Result
         limit: row_limit(arguments.limit, arguments.output),
         is_by_time: arguments.period.sorts_by_occurrence(false),
     };
-    let mut evaluator = selection.evaluator().await?;
+    let mut evaluator = selection.evaluator(arguments.output).await?;
     let records = Box::pin(selection.read(evaluator.as_mut(), |_| true)).await?;
 
     Box::pin(views::print(client, &records, &bureaus, arguments.output)).await?;

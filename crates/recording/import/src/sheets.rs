@@ -148,8 +148,7 @@ fn batched(plans: Vec<Plan<Conflict>>, sharing: &Sharing<'_>) -> Vec<Vec<Plan<Co
     let mut first_with = BTreeMap::new();
     let group_of = |(position, plan): (usize, _)| {
         let plan: &Plan<Conflict> = plan;
-        let body = plan.records.first().and_then(|record| record.body.as_ref());
-        let subjects = body.map(|body| Subject::all_of(body, &sharing.parties.owners));
+        let subjects = plan.records.first().map(|record| Subject::all_of(record, &sharing.parties.owners));
         subjects.map_or(position, |subjects| *first_with.entry(subjects).or_insert(position))
     };
     let positions = Vec::from_iter(plans.iter().enumerate().map(group_of));

@@ -55,11 +55,12 @@ impl<'a> Subject<'a> {
 
     /// What a record changes.
     #[must_use]
-    pub fn all_of(body: &'a Body, owners: &Owners) -> Vec<Self> {
-        Self::changed_by(body, owners.names())
+    pub fn all_of(record: &'a v1::Record, owners: &Owners) -> Vec<Self> {
+        Self::changed_by(record, owners.names())
     }
 
-    pub(crate) fn changed_by(body: &'a Body, names: &Names) -> Vec<Self> {
+    pub(crate) fn changed_by(record: &'a v1::Record, names: &Names) -> Vec<Self> {
+        let Some(body) = &record.body else { return Vec::new() };
         let party = |name: &'a str| names.bureau(name).map_or(Party::Named(name), Party::Bureau);
         let cited = |leaf: Option<v1::Leaf>| leaf.map(|leaf| Self::Leaf(LeafIndex(leaf.index)));
 
@@ -78,7 +79,11 @@ impl<'a> Subject<'a> {
             Body::AuthorisationSuspended(change) => cited(change.authorisation),
             Body::AuthorisationResumed(change) => cited(change.authorisation),
             Body::AuthorisationRevoked(change) => cited(change.authorisation),
-            Body::Annotated(annotation) => ReplyNote::parse(&annotation.note).and(cited(annotation.target)),
+            // A reply also answers the records that it refers to.
+            Body::Annotated(annotation) if ReplyNote::parse(&annotation.note).is_some() => {
+                let referred = record.references.iter().map(|leaf| Self::Leaf(LeafIndex(*leaf)));
+                return cited(annotation.target).into_iter().chain(referred).collect();
+            }
             Body::CaseOpened(case) => {
                 return case.leaves.iter().map(|leaf| Self::Leaf(LeafIndex(*leaf))).collect();
             }

@@ -11,6 +11,7 @@ use muniment_io::console;
 use muniment_reader::{Corrections, Ledger};
 
 use super::{Listing, sort_key};
+use crate::cli::RowsFormat;
 use crate::commands::period::Period;
 use crate::commands::views;
 
@@ -34,12 +35,15 @@ struct LeftOut {
 }
 
 impl<'a> Selection<'a> {
-    /// Reads the corrections, if any can change the list.
-    pub(in crate::commands) async fn evaluator(&self) -> anyhow::Result<Option<Evaluator<'a>>> {
+    /// Reads the corrections, if any can change the list, or its values as CSV has them.
+    pub(in crate::commands) async fn evaluator(
+        &self,
+        output: RowsFormat,
+    ) -> anyhow::Result<Option<Evaluator<'a>>> {
         self.period.check()?;
 
         let question = self.question();
-        if !depends_on_corrections(&question) {
+        if !depends_on_corrections(&question) && output != RowsFormat::Csv {
             return Ok(None);
         }
         views::selecting_evaluator(self.ledger, corrected_since(&question)).await

@@ -91,7 +91,7 @@ pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::
         limit: row_limit(arguments.limit, arguments.output),
         is_by_time: arguments.period.sorts_by_occurrence(false),
     };
-    let mut evaluator = selection.evaluator().await?;
+    let mut evaluator = selection.evaluator(arguments.output).await?;
     let records = Box::pin(selection.read(evaluator.as_mut(), |_| true)).await?;
 
     let beside = evaluator.as_ref().map(Evaluator::corrections).map_or(Beside::Nothing, Beside::Corrections);

@@ -152,8 +152,15 @@ impl<'a> Reader<'a> {
     /// Only a last column may have a comma.
     fn csv(&self, command: &str) -> Vec<BTreeMap<String, String>> {
         let text = self.table(&format!("{command} -o csv"));
-        let mut lines =
-            text.trim_start_matches('\u{feff}').lines().map(|line| line.split(',').map(str::to_owned));
+        let cells = |line: &str| {
+            let mut is_quoted = false;
+            let is_end = |character| {
+                is_quoted ^= character == '"';
+                character == ',' && !is_quoted
+            };
+            Vec::from_iter(line.split(is_end).map(|cell| cell.trim_matches('"').to_owned()))
+        };
+        let mut lines = text.trim_start_matches('\u{feff}').lines().map(cells);
 
         let columns: Vec<String> = lines.next().into_iter().flatten().collect();
         lines.map(|cells| columns.iter().cloned().zip(cells).collect()).collect()

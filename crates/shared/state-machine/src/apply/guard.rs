@@ -49,7 +49,7 @@ impl Guard {
         candidate: &Candidate<'_>,
         size: TreeSize,
     ) -> Option<String> {
-        let subjects = Subject::changed_by(candidate.body, state.names());
+        let subjects = Subject::changed_by(candidate.record, state.names());
 
         // This comes first, because a record that is appended anyway hides the change before it.
         let mut newest = None;

@@ -21,7 +21,7 @@ pub(super) fn note(state: &LedgerState, candidate: &Candidate<'_>, effects: &mut
         return;
     }
 
-    for subject in Subject::changed_by(candidate.body, state.names()) {
+    for subject in Subject::changed_by(candidate.record, state.names()) {
         let other_side = other_side_of_case(state, candidate, subject);
 
         for bureau in std::iter::once(candidate.submitter).chain(other_side) {
