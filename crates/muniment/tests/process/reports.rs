@@ -222,9 +222,14 @@ fn a_period_has_each_exchange_that_begins_in_it_and_finds_the_other_half_outside
         assert_eq!((&found["basis"]["records"], &found["basis"]["withheld"]), (&json!(6), &json!(withheld)));
     }
 
-    // The exchange across midnight counts on the day of its earlier report.
-    let day_before = reconcile(&ledger, "bozhou", " --since 2026-03-09 --until 2026-03-10");
-    assert_eq!(day_before["counts"]["matched"], 2);
+    // No use here has a grant. So the exchanges `midnight` and `month` count with their findings, on the days of
+    // Bozhou's reports, and on no other.
+    for (days, matched) in
+        [("03-09 --until 2026-03-10", 1), ("03-30 --until 2026-03-31", 1), ("03-01 --until 2026-04-01", 6)]
+    {
+        let found = reconcile(&ledger, "bozhou", &format!(" --since 2026-{days}"));
+        assert_eq!(found["counts"]["matched"], matched, "{days}");
+    }
 
     // A correction moves a report into the period from a day that is not read.
     let moved =

@@ -134,7 +134,10 @@ impl CsvParser {
                     }
                     return true;
                 }
-                ReadRecordResult::OutputEndsFull => self.ends.resize(2 * self.ends.len(), 0),
+                ReadRecordResult::OutputEndsFull => {
+                    let further = self.ends.len().min(line.len() + 1);
+                    self.ends.resize(self.ends.len() + further, 0);
+                }
                 ReadRecordResult::OutputFull => {}
                 ReadRecordResult::InputEmpty | ReadRecordResult::End => return false,
             }

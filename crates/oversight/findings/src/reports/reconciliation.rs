@@ -86,7 +86,7 @@ impl Exchange {
 }
 
 impl Reconciliation {
-    /// Reconciles the exchanges with a report that begins in a period.
+    /// Reconciles the exchanges that [count](Exchange::counted_at) in a period.
     ///
     /// # Errors
     /// If a call fails, or `wanted` names no bureau.

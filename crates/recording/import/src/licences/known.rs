@@ -20,7 +20,7 @@ use super::fact::{
     Fact, HAS_NEXT, KINDS, PRECAUTION_LIFTED, Rules, WORDS, continuation_time, precaution_reason,
 };
 use super::issuers::Issuers;
-use super::lookalike::essence;
+use super::lookalike::{essence, is_fragile};
 use super::recorded::Recorded;
 use crate::ImportError;
 use crate::cache::{Cache, mark};
@@ -122,7 +122,7 @@ impl Registry {
             let Some(fact) = self.fact(record, found.stub.rules, found.stub.accepted_at) else {
                 return Ok(());
             };
-            if let Some(name) = self.lookalike_name(record) {
+            if let Some(name) = self.lookalike_name(record).filter(|_| is_fragile(record)) {
                 table.set(&name, fact.words())?;
             }
             self.append(table, self.name(record), &fact)

@@ -1,8 +1,16 @@
 //! What is left of a licence's number once a spreadsheet has taken it for a number or a date.
 
+use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
+
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const DATE_MARKS: [char; 6] = ['-', '/', '.', '年', '月', '日'];
+
+/// Whether a record issues a licence whose number a spreadsheet could change.
+pub(super) fn is_fragile(record: &Record) -> bool {
+    matches!(&record.body, Some(Body::LicenceIssued(issue)) if essence(&issue.licence) != issue.licence)
+}
 
 /// The same text for `000123` and `123`, and for `2026-3`, `Mar-26` and `2026-03-01`.
 pub(super) fn essence(licence: &str) -> String {

@@ -11,11 +11,15 @@ pub(super) const JOINER: &str = "; ";
 
 /// Puts an apostrophe before a text that a spreadsheet might take for a number, a date or a truth value.
 pub(super) fn guarded(text: &str) -> String {
-    /// `2026年3月4日` and `Mar-26` have three.
-    const LETTERS_MAX: usize = 3;
+    /// The letters that `1E5`, `9:30 am` and `Mar-26` have.
+    const WORDS: [&str; 16] = [
+        "", "e", "am", "pm", "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov",
+        "dec",
+    ];
 
-    let letters = text.chars().filter(|character| character.is_alphabetic()).count();
-    let may_be_number = text.contains(char::is_numeric) && letters <= LETTERS_MAX;
+    let is_letter = |character: &char| character.is_alphabetic() && !"年月日时分秒".contains(*character);
+    let letters = String::from_iter(text.chars().filter(is_letter)).to_lowercase();
+    let may_be_number = text.contains(char::is_numeric) && WORDS.contains(&&*letters);
     let is_truth = ["true", "false"].iter().any(|truth| text.eq_ignore_ascii_case(truth));
 
     let needs_guard = may_be_number || is_truth || text.starts_with('\'');
