@@ -291,6 +291,9 @@ export type FailureClass = "malformed" | "not_permitted" | "not_found" | "unavai
 
 export type FillProgress = Readonly<{ done: number, total: number, }>;
 
+/**
+ * The JSON of a [`Finding`].
+ */
 export type Finding = Readonly<{ leaf: number, type: FindingType, state: State, reason: Reason | null, source: ShownBy, name: string, bureau: number | null, bureau_name: string | null, data_of: number | null, data_of_name: string | null, claimant: number | null, claimant_name: string | null, claimed_as: string | null, late_paperwork: LatePaperwork | null, awaits_reply: boolean, answer: Answer | null, reply: Replied | null, reply_withheld: boolean, case: CaseMark | null,
 /**
  * Whether a supervisor's decision is known only from one member's word.
@@ -477,7 +480,8 @@ export type Note = Readonly<{ code: NoteCode, leaves: ReadonlyArray<number>, }>;
 export type NoteCode = "still_accepted" | "own_party" | "retracts" | "corrected" | "uncovered" | "answered" | "case_answered" | "left_out";
 
 /**
- * The findings of one type between two bureaus.
+ * The reader's own exchanges, or all for a reader of all records. The few that a bureau can read between others would
+ * pass for their totals, and so are only counted.
  */
 export type Overview = Readonly<{
 /**
@@ -493,6 +497,9 @@ served: number, not_served: number, between_others: number,
  */
 provided: number, received: number, within: number, days: ReadonlyArray<DayVolume>, pairs: ReadonlyArray<PairVolume>, data_sets: ReadonlyArray<DataSetVolume>, }>;
 
+/**
+ * The findings of one type between two bureaus.
+ */
 export type PairStates = Readonly<{ bureau: number | null, bureau_name: string | null,
 /**
  * Whose data was used, or whose report lacks a matching one.
@@ -595,6 +602,9 @@ export type Recorded = "no" | "partly" | "unknown";
  */
 export type Remark = "not_rechecked" | "not_understood" | "not_recounted" | "not_confirmed_by_recount" | "unseen_correction" | "decision_stands" | "licence_not_rechecked" | "cleared_by_issuer" | "covered_by_another_grant" | "covered_by_provider" | "decides_nothing";
 
+/**
+ * A later case, and the records for which its closing counts instead.
+ */
 export type Replaced = Readonly<{ case: number, leaves: ReadonlyArray<number>, }>;
 
 export type Replied = Readonly<{ leaf: number, text: string, }>;
