@@ -33,7 +33,8 @@ export const REVIEW_TEXT = table(
     validFrom: "Valid from",
     ends: "Ends",
     rows: "Rows used",
-    used: (rows: number, quota: number) => grouped(rows) + (quota > 0 ? ` of ${grouped(quota)}` : " (as first reported)"),
+    used: (rows: number, quota: number) =>
+      grouped(rows) + (quota > 0 ? ` of ${grouped(quota)}` : " (as first reported)"),
     notCounted: "not known",
     lastUse: (days: number) => `Last reported use within ${counted(days, "day")}`,
     noUse: (days: number) => `none in ${counted(days, "day")}`,
