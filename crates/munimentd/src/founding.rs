@@ -331,7 +331,8 @@ mod tests {
         for (days, is_usable) in [(30, false), (400, true)] {
             let mut params = CertificateParams::default();
             params.not_after = ASN1Time::now().to_datetime() + std::time::Duration::from_secs(days * 86_400);
-            let certificate = params.self_signed(&KeyPair::generate().unwrap()).unwrap();
+            let certificate =
+                params.self_signed(&KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap()).unwrap();
             assert_eq!(own_ca::check_usable(certificate.der()).is_ok(), is_usable, "{days} days");
         }
     }

@@ -48,7 +48,7 @@ const CALLS: [(&str, &str, &str); 33] = [
     ),
     ("prepare/close-case", "supervisor", r#"{"case":1,"outcome":"upheld","text":"a","corrections_until":2}"#),
     ("prepare/suspend", "grantor", r#"{"grant":1,"text":"a"}"#),
-    ("prepare/resume", "grantor", r#"{"grant":1,"text":"a"}"#),
+    ("prepare/resume", "grantor", r#"{"grant":1,"seen":1,"text":"a"}"#),
     ("prepare/revoke", "grantor", r#"{"grant":12,"text":"a","number":" 1２"}"#),
     ("export", "exporter", r#"{"leaves":[1],"question":null,"stamps_by":1}"#),
     (

@@ -174,7 +174,8 @@ pub fn self_signed(bureau: BureauNumber, days: u32) -> Result<(Vec<u8>, String)>
     params.not_before = now - BACKDATED;
     params.not_after = now + Duration::from_hours(24) * days;
 
-    let key = KeyPair::generate().map_err(|error| Error::failed("cannot generate a key", &error))?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)
+        .map_err(|error| Error::failed("cannot generate a key", &error))?;
     Ok((params.self_signed(&key).map_err(failed)?.der().to_vec(), key.serialize_pem()))
 }
 

@@ -45,7 +45,7 @@ impl Subject<'_> {
 
     /// A new key, and a request in place of its certificate.
     pub(crate) fn request(&self) -> anyhow::Result<Issued> {
-        let key = KeyPair::generate().context("cannot generate a key")?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).context("cannot generate a key")?;
         let request = self.params()?.serialize_request(&key).and_then(|request| request.pem());
         Ok(Issued { certificate: request.context("cannot write a request")?, key: key.serialize_pem() })
     }
@@ -55,7 +55,8 @@ impl Authority {
     /// A new CA and its certificate. It does not expire, because changing it needs a new node.
     pub(crate) fn create(name: &str) -> anyhow::Result<(Self, String)> {
         let params = authority_params(name);
-        let key = KeyPair::generate().context("cannot generate a CA key")?;
+        let key =
+            KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).context("cannot generate a CA key")?;
         let certificate = params.self_signed(&key).context("cannot create a CA certificate")?.pem();
         Ok((Self(Issuer::new(params, key)), certificate))
     }
@@ -98,7 +99,7 @@ impl Authority {
             params.not_after = now + Duration::from_secs(u64::from(days) * 86_400);
         }
 
-        let key = KeyPair::generate().context("cannot generate a key")?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).context("cannot generate a key")?;
         let certificate = params.signed_by(&key, &self.0).context("cannot issue a certificate")?;
         Ok(Issued { certificate: certificate.pem(), key: key.serialize_pem() })
     }

@@ -54,7 +54,9 @@ impl Ledger {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         (params.not_before, params.not_after) = (date_time_ymd(2020, 1, 1), date_time_ymd(2021, 2, 3));
-        let made = params.self_signed(&KeyPair::generate().expect("a key")).expect("a certificate");
+        let made = params
+            .self_signed(&KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key"))
+            .expect("a certificate");
         let file = self.dir.path().join("expired-ca.pem");
         fs::write(&file, made.pem()).expect("written");
         (made.der().to_vec(), file)
@@ -80,7 +82,7 @@ impl Ledger {
         params.serial_number = Some(SerialNumber::from(spec.serial));
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.signed_by(&key, &self.authority(bureau)).expect("a certificate");
         let file = |kind: &str| self.dir.path().join(format!("{}.{kind}", name.replace(' ', "-")));
         fs::write(file("pem"), certificate.pem()).expect("written");

@@ -93,7 +93,7 @@ impl Authority {
     pub(crate) fn new(name: &str) -> Self {
         let wanted = Wanted { uris: Vec::new(), common_name: name.to_owned(), ..Wanted::named("") };
         let params = Wanted { usages: Vec::new(), is_ca: true, ..wanted }.params(0);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.self_signed(&key).expect("a certificate").der().to_vec();
         Self { issuer: Issuer::new(params, key), certificate }
     }
@@ -109,7 +109,7 @@ impl Authority {
 
     pub(crate) fn issue(&self, wanted: &Wanted) -> Issued {
         let serial = SERIAL.fetch_add(1, Ordering::SeqCst);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let leaf = wanted.params(serial).signed_by(&key, &self.issuer).expect("a certificate");
         Issued { serial, chain: leaf.pem(), key: key.serialize_pem() }
     }
@@ -126,7 +126,7 @@ impl Authority {
     pub(crate) fn certify(&self, intermediate: &Wanted) -> (Self, String) {
         let serial = SERIAL.fetch_add(1, Ordering::SeqCst);
         let params = intermediate.params(serial);
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.signed_by(&key, &self.issuer).expect("a certificate").pem();
         (Self { issuer: Issuer::new(params, key), certificate: Vec::new() }, certificate)
     }

@@ -23,7 +23,7 @@ impl Authority {
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.distinguished_name.push(DnType::CommonName, format!("{code} CA"));
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.self_signed(&key).expect("a CA");
         Self {
             trust_domain: format!("{code}.example"),
@@ -70,7 +70,7 @@ impl Authority {
         params.subject_alt_names = vec![SanType::URI(uri.try_into().expect("an ASCII URI"))];
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
-        let key = KeyPair::generate().expect("a key");
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.signed_by(&key, &self.issuer).expect("a certificate");
         let file =
             |end: &str| self.dir.join(format!("{}-{trust_domain}-{role}-{name}.{end}", self.trust_domain));
