@@ -36,9 +36,10 @@ class Console:
             response = connection.getresponse()
             return response.status, json.loads(response.read())
 
-    def explain(self, subject: str, leaf: int) -> int:
-        """Replies to a finding, and returns the leaf of the reply."""
-        status, prepared = self.call(subject, "prepare/reply", {"answer": "explain", "text": "A cache", "leaf": leaf})
+    def explain(self, subject: str, leaf: int, seen: int | None = None) -> int:
+        """Replies to a finding, and returns the leaf of the reply. `seen` is its last reply, if it has one."""
+        request = {"answer": "explain", "text": "A cache", "leaf": leaf} | ({} if seen is None else {"seen": seen})
+        status, prepared = self.call(subject, "prepare/reply", request)
         assert status == 200, prepared
 
         status, confirmed = self.call(subject, "confirm", {"id": prepared["id"]})

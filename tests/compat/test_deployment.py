@@ -129,7 +129,9 @@ class Deployed:
             else:
                 self.assertEqual(status, 403, subject)
 
-        for reply in (self.stored["reply"], console.explain("li", self.stored["finding"])):
+        replies = self.stored.setdefault("replies", [self.stored["reply"]])
+        replies.append(console.explain("li", self.stored["finding"], seen=replies[-1]))
+        for reply in replies:
             self.assertEqual(console.who(reply), "li")
 
     def post_row(self, row):
