@@ -1,4 +1,4 @@
-//! An import takes at most 64 MiB, however many or long a file's rows are, and however many are rejected.
+//! An import takes at most 40 MiB besides its code, however many or long a file's rows are, and however many are rejected.
 
 use std::fs;
 use std::path::Path;
@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::import::{Logs, MAPPING, rejected_rows, row};
 
-const MEMORY_KIB_MAX: u64 = 64 * 1024;
+const MEMORY_KIB_MAX: u64 = 40 * 1024;
 
 /// Imports a file with `--rejects`, checks the memory bound, and returns the counts.
 fn import(logs: &Logs, file: &Path) -> Value {
@@ -20,8 +20,15 @@ fn import(logs: &Logs, file: &Path) -> Value {
     while process.try_wait().unwrap().is_none() {
         // This is the kernel's own high-water mark, so no peak between two polls is missed.
         let status = fs::read_to_string(format!("/proc/{}/status", process.id())).unwrap_or_default();
-        let mark = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.strip_suffix("kB"));
-        peak_kib = mark.map_or(peak_kib, |mark| mark.trim().parse().unwrap());
+        let kib = |name: &str| {
+            let value = status.lines().find_map(|line| line.strip_prefix(name)?.strip_suffix("kB"))?;
+            Some(value.trim().parse::<u64>().unwrap())
+        };
+
+        // How much of the program's own file is mapped depends on the kernel and on the build.
+        if let Some((mark, code)) = kib("VmHWM:").zip(kib("RssFile:")) {
+            peak_kib = peak_kib.max(mark.saturating_sub(code));
+        }
         std::thread::sleep(Duration::from_millis(5));
     }
     assert!((1..=MEMORY_KIB_MAX).contains(&peak_kib), "{}: {peak_kib} KiB", file.display());

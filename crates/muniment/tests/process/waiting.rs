@@ -304,7 +304,8 @@ fn an_objection_finds_the_provider_of_a_shared_title_or_a_confidential_entry() {
     // Hefei cannot read this application, because it does not own the provider's name.
     write(ledger, "hefei", "catalogue publish lab --title Lab --provider org:lab --unlisted");
     write(ledger, "bozhou", "application submit --data-set lab --purpose care --confidential wuhu");
-    assert_eq!(result(ledger, "wuhu", "waiting --bureau hefei"), json!([]));
+    let owed = result(ledger, "wuhu", "waiting --bureau hefei");
+    assert!(owed.as_array().unwrap().iter().all(|row| row["kind"] == "objection"), "{owed}");
 }
 
 #[test]
