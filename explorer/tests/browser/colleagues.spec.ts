@@ -121,10 +121,13 @@ test("a review whose response was lost answers no new write", async ({ page, led
 
   await button(page, "Find out").click();
   await button(dialog, "Confirm again").click();
-  await expect(dialog).toContainText(new RegExp(`${WORDS.en.done}.*The first time`));
+  await expect(dialog).toContainText(WORDS.en.done);
+
+  const suspensions = await ledger.query("--kind", "authorisation_suspended");
+  expect(suspensions).toHaveLength(2);
+  await expect(dialog.getByRole("status").getByRole("link")).toHaveText(String(suspensions[0].leaf));
   await button(dialog, "Close").click();
   await expect(button(page, "Find out")).toHaveCount(0);
-  expect(await ledger.query("--kind", "authorisation_suspended")).toHaveLength(2);
 });
 
 test("an amendment keeps a colleague's changes, and its review shows what it changes", async ({

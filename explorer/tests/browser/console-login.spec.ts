@@ -148,6 +148,8 @@ test("two signed-in people act on one grant, and neither overwrites the other", 
 }) => {
   const { ledger, provider, proxy } = office;
   const alert = li.getByRole("dialog").getByRole("alert");
+  const recorded = (kind: string) =>
+    ledger.json<{ leaf: number }[]>("wuhu", "record", "list", "--kind", kind);
 
   await provider.addUser("wang");
   const wang = await browser.newPage({ locale: "en" });
@@ -174,7 +176,7 @@ test("two signed-in people act on one grant, and neither overwrites the other", 
     await expect(alert).toContainText(/has changed since it was shown.*came first.*Nothing was recorded/);
     await button(alert, "Reload the page").click();
 
-    const grants = await ledger.query("--kind", "authorisation_granted");
+    const grants = await recorded("authorisation_granted");
     expect(grants).toHaveLength(1);
     const who = await muniment("explore", "who", String(grants[0].leaf), "--settings", office.settingsFile);
     expect(who.trim()).toBe(subjects.wang);
@@ -200,7 +202,7 @@ test("two signed-in people act on one grant, and neither overwrites the other", 
     await button(li, "Resume").click();
     await review(li, "All is well.");
     await expect(fact(alert, "Reasons")).toHaveText("LEAK: do not resume");
-    expect(await ledger.query("--kind", "authorisation_resumed")).toHaveLength(1);
+    expect(await recorded("authorisation_resumed")).toHaveLength(1);
   });
 
   await wang.close();

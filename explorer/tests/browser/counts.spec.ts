@@ -19,7 +19,13 @@ async function checkCounts(page: Page, links: Locator): Promise<string> {
     await page.goto(href);
 
     await expect(page.locator(".findings tbody tr"), text).toHaveCount(Math.min(count, 50));
-    expect((await downloadCsv(page, "Download this list as CSV")).rows, text).toHaveLength(count);
+
+    // A last row can say what is withheld.
+    const { rows } = await downloadCsv(page, "Download this list as CSV");
+    expect(
+      rows.filter((row) => !row.Record?.startsWith("NOT COMPLETE")),
+      text,
+    ).toHaveLength(count);
   }
   return counts.map(({ text }) => text).join();
 }

@@ -131,7 +131,8 @@ test("missing reports take one line for each pair of bureaus, which leads to all
 
   // A report goes missing only after a day, so other findings stand in.
   await page.route(/api\/(inbox|findings)$/, async (route) => {
-    const json = await (await route.fetch()).text();
+    const postData = route.request().postData()?.replaceAll('"missing"', '"outside_grant"');
+    const json = await (await route.fetch({ postData })).text();
     await route.fulfill({ body: json.replaceAll('"type":"outside_grant"', '"type":"missing"') });
   });
 

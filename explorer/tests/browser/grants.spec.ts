@@ -56,8 +56,8 @@ test("unusable grants look unusable everywhere, and the review hides no use", as
 
   const today = new Date().toLocaleDateString("sv", { timeZone: "Asia/Shanghai" });
   await open(`review?at=${today}`, hefei);
-  const row = page.getByRole("row", { name: `Grant ${plain} ` });
-  await expect(fact(row, "Provider")).toHaveText(["700", "none in 90 days"]);
+  const row = page.getByRole("row", { name: new RegExp(`Grant ${plain}\\b`) });
+  await expect(fact(row, "Provider")).toHaveText(["700 (as first reported)", "none in 90 days"]);
   await expect(fact(row, "Items")).toHaveText("出生日期");
 
   const { rows } = await downloadCsv(page, "Download this list as CSV");
@@ -66,5 +66,5 @@ test("unusable grants look unusable everywhere, and the review hides no use", as
 
   await page.getByLabel("Days to search for uses").selectOption("366");
   await button(page, "Review").click();
-  await expect(fact(row, "Provider")).toHaveText(["700", /^\d{4}-\d\d-\d\d$/]);
+  await expect(fact(row, "Provider")).toHaveText(["700 (as first reported)", /^\d{4}-\d\d-\d\d$/]);
 });

@@ -242,7 +242,7 @@ test("three bureaus go from publishing to a closed case, and every figure is rig
     expect([fromHefei, fromBozhou]).toEqual(["5", "2"]);
 
     for (const [bureau, figures, verdict, ofOurData] of [
-      [hefei, [fromHefei, fromBozhou, "0"], "No misuse by us", /We know of no established misuse.Open: 1/],
+      [hefei, [fromHefei, fromBozhou, "0"], "No misuse by us", /1 misuse is established.Open: 0/],
       [bozhou, [fromBozhou, fromHefei, "0"], "1 misuse by us", "No misuse is"],
       [wuhu, ["0", "0", "0", gateways.served({})], "No misuse by us", "No misuse is"],
     ] as const) {
