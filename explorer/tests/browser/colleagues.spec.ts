@@ -123,7 +123,13 @@ test("a review whose response was lost answers no new write", async ({ page, led
   await button(dialog, "Confirm again").click();
   await expect(dialog).toContainText(WORDS.en.done);
 
-  const suspensions = await ledger.query("--kind", "authorisation_suspended");
+  const suspensions = await ledger.json<{ leaf: number }[]>(
+    "hefei",
+    "record",
+    "list",
+    "--kind",
+    "authorisation_suspended",
+  );
   expect(suspensions).toHaveLength(2);
   await expect(dialog.getByRole("status").getByRole("link")).toHaveText(String(suspensions[0].leaf));
   await button(dialog, "Close").click();

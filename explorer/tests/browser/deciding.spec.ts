@@ -146,7 +146,7 @@ test("missing reports take one line for each pair of bureaus, which leads to all
   ]);
 
   await line.getByRole("link").click();
-  await expect(listed(card(page, "Selected findings"))).toHaveCount(3);
+  await expect(listed(card(page, "Findings that await a reply"))).toHaveCount(3);
 });
 
 test("a supervisor sees open findings by age, and each decider answers a change in its inbox", async ({
