@@ -34,7 +34,7 @@ const CALLS: [(&str, &str, &str); 33] = [
     (
         "prepare/reply",
         "responder",
-        r#"{"answer":"deny","text":"a\n从未\u200b","leaf":1,"type":"missing","retract":false,"corrections_until":2}"#,
+        r#"{"answer":"deny","text":"a\n从未\u200b","leaf":1,"seen":1,"type":"missing","retract":false,"corrections_until":2}"#,
     ),
     (
         "prepare/reply-all",
@@ -44,9 +44,13 @@ const CALLS: [(&str, &str, &str); 33] = [
     (
         "prepare/open-case",
         "supervisor",
-        r#"{"leaves":[1],"against":2,"type":"attempt","answer_by_ms":253402300799000,"text":"a"}"#,
+        r#"{"leaves":[1],"seen":1,"against":2,"type":"attempt","answer_by_ms":253402300799000,"text":"a"}"#,
     ),
-    ("prepare/close-case", "supervisor", r#"{"case":1,"outcome":"upheld","text":"a","corrections_until":2}"#),
+    (
+        "prepare/close-case",
+        "supervisor",
+        r#"{"case":1,"seen":1,"outcome":"upheld","text":"a","corrections_until":2}"#,
+    ),
     ("prepare/suspend", "grantor", r#"{"grant":1,"text":"a"}"#),
     ("prepare/resume", "grantor", r#"{"grant":1,"seen":1,"text":"a"}"#),
     ("prepare/revoke", "grantor", r#"{"grant":12,"text":"a","number":" 1２"}"#),
@@ -54,7 +58,7 @@ const CALLS: [(&str, &str, &str); 33] = [
     (
         "prepare/grant",
         "approver",
-        r#"{"data_set":"dataset:a","grantee":"wuhu","terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
+        r#"{"data_set":"dataset:a","seen":1,"grantee":"wuhu","terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
     ),
     (
         "prepare/amend",
@@ -69,13 +73,13 @@ const CALLS: [(&str, &str, &str); 33] = [
     (
         "prepare/update-entry",
         "approver",
-        r#"{"data_set":"dataset:a","seen":1,"entry":{"title":"出生","share_class":"CONDITIONAL","condition":"","personal_data":true,"items":[{"code":"a","name":""}]}}"#,
+        r#"{"data_set":"dataset:a","seen":1,"removed_items":["b"],"entry":{"title":"出生","share_class":"CONDITIONAL","condition":"","personal_data":true,"items":[{"code":"a","name":""}]}}"#,
     ),
-    ("prepare/withdraw-entry", "approver", r#"{"data_set":"dataset:a","text":"a"}"#),
+    ("prepare/withdraw-entry", "approver", r#"{"data_set":"dataset:a","seen":1,"text":"a"}"#),
     (
         "prepare/apply",
         "applicant",
-        r#"{"data_set":"dataset:a","applicant":null,"text":"","terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
+        r#"{"data_set":"dataset:a","seen":1,"applicant":null,"text":"","terms":{"items":["a"],"purposes":["b"],"basis":"c","from_ms":1,"until_ms":0,"quota_rows":9,"onward_allowed":true}}"#,
     ),
     ("prepare/withdraw-application", "applicant", r#"{"application":1,"text":""}"#),
     (
