@@ -37,7 +37,7 @@ class Console:
             return response.status, json.loads(response.read())
 
     def explain(self, subject: str, leaf: int, seen: int | None = None) -> int:
-        """Replies to a finding, and returns the leaf of the reply. `seen` is its last reply, if it has one."""
+        """Replies to a finding, and returns the leaf of the reply. `seen` is the last leaf that the page knew."""
         request = {"answer": "explain", "text": "A cache", "leaf": leaf} | ({} if seen is None else {"seen": seen})
         status, prepared = self.call(subject, "prepare/reply", request)
         assert status == 200, prepared

@@ -129,9 +129,8 @@ class Deployed:
             else:
                 self.assertEqual(status, 403, subject)
 
-        replies = self.stored.setdefault("replies", [self.stored["reply"]])
-        replies.append(console.explain("li", self.stored["finding"], seen=replies[-1]))
-        for reply in replies:
+        newest = self.cluster.records(JOINED)[-1]["leaf"]
+        for reply in (self.stored["reply"], console.explain("li", self.stored["finding"], seen=newest)):
             self.assertEqual(console.who(reply), "li")
 
     def post_row(self, row):
