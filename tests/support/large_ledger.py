@@ -46,13 +46,13 @@ class LargeLedger:
         settings = ["--internal-listen", self._internal[code], "--network", "wan"]
         self.munimentd("setup", "finish", code, *settings, *options)
 
-    def found(self, codes: list[str]) -> None:
+    def found(self, codes: list[str], *options: str) -> None:
         self.members = list(codes)
         for code in codes:
             self.create(code)
 
         founders = [f"{code}/keys/founder.toml" for code in self.members]
-        self.munimentd("founding", *ORIGIN, "--out", "founding", *founders)
+        self.munimentd("founding", *ORIGIN, "--out", "founding", *options, *founders)
 
         for code in codes:
             first = ["--first"] if code == self.members[0] else []

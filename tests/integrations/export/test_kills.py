@@ -48,7 +48,7 @@ class Kills(unittest.TestCase):
         self.addCleanup(ledger.kill_all)
         self.choices = random.Random(1)
 
-        ledger.found(dict.fromkeys(BUREAUS, PROGRAMS), rules=4)
+        ledger.found(list(BUREAUS), "--rules", "4")
         auditor = {"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_AUDITOR"]}
         ledger.approve([ledger.submit("hefei-admin", "bureau_updated", auditor)])
 
