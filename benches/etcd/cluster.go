@@ -62,7 +62,7 @@ func (c *cluster) start(ctx context.Context, program, dir string) error {
 			"--peer-client-cert-auth", "--peer-trusted-ca-file", ca,
 			"--peer-cert-file", certificate, "--peer-key-file", key,
 			// The default of 2 GiB could fill up.
-			"--quota-backend-bytes", "8589934592",
+			"--quota-backend-bytes", "34359738368",
 			"--log-level", "fatal")
 		process.Stderr = os.Stderr
 		process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

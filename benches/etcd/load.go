@@ -32,6 +32,8 @@ const (
 type load struct {
 	at             string
 	workers, batch int
+	// fill is the number of values that are put before the warm-up.
+	fill           int
 	warmUp, window time.Duration
 }
 
@@ -82,22 +84,26 @@ func (l load) run(ctx context.Context, etcd *cluster) (result, error) {
 	}
 	pool := make([]byte, poolBytes+valueBytes)
 	rand.Read(pool)
-	values, from := string(pool), time.Now().Add(l.warmUp)
-	times, failures := make([][]time.Duration, count), make([]error, count)
-	var workers sync.WaitGroup
-	for i := range count {
-		workers.Go(func() { times[i], failures[i] = l.work(ctx, clients[i%len(clients)], i, values, from) })
+	values := string(pool)
+	workers := make([]*worker, count)
+	for i := range workers {
+		workers[i] = &worker{client: clients[i%len(clients)], values: values, batch: l.batch, serial: i << 40}
 	}
-	workers.Wait()
-	if err := errors.Join(failures...); err != nil {
+
+	if err := together(workers, func(w *worker) error { return w.fill(ctx, l.fill/count) }); err != nil {
 		return result{}, err
 	}
+	from := time.Now().Add(l.warmUp)
+	if err := together(workers, func(w *worker) error { return w.measure(ctx, from, l.window) }); err != nil {
+		return result{}, err
+	}
+
 	var leader, followers []time.Duration
 	for i := range count {
 		if urls[i%len(urls)] == etcd.leader {
-			leader = append(leader, times[i]...)
+			leader = append(leader, workers[i].times...)
 		} else {
-			followers = append(followers, times[i]...)
+			followers = append(followers, workers[i].times...)
 		}
 	}
 	all := slices.Concat(leader, followers)
@@ -108,30 +114,59 @@ func (l load) run(ctx context.Context, etcd *cluster) (result, error) {
 	return result{rate, latencyOf(all), latencyOf(leader), latencyOf(followers)}, nil
 }
 
-// work puts values under new keys of 20 bytes, and returns the times of its calls in the window.
-func (l load) work(
-	ctx context.Context, client *clientv3.Client, worker int, values string, from time.Time,
-) ([]time.Duration, error) {
-	var times []time.Duration
-	serial, until := worker<<40, from.Add(l.window)
-	puts := make([]clientv3.Op, l.batch)
-	for time.Now().Before(until) {
-		for i := range puts {
-			serial++
-			at := serial * 521 % poolBytes
-			puts[i] = clientv3.OpPut(fmt.Sprintf("rec/%016x", serial), values[at:at+valueBytes])
-		}
-		call := puts[0]
-		if l.batch > 1 {
-			call = clientv3.OpTxn(nil, puts, nil)
-		}
-		began := time.Now()
-		if _, err := client.Do(ctx, call); err != nil {
-			return nil, err
-		}
-		if ended := time.Now(); ended.After(from) && ended.Before(until) {
-			times = append(times, ended.Sub(began))
+// worker is one caller. It puts values under new keys of 20 bytes.
+type worker struct {
+	client        *clientv3.Client
+	values        string
+	batch, serial int
+	// times are those of its calls in the window.
+	times []time.Duration
+}
+
+// together runs a step for all workers at once.
+func together(workers []*worker, step func(*worker) error) error {
+	failures := make([]error, len(workers))
+	var running sync.WaitGroup
+	for i, w := range workers {
+		running.Go(func() { failures[i] = step(w) })
+	}
+	running.Wait()
+	return errors.Join(failures...)
+}
+
+func (w *worker) fill(ctx context.Context, values int) error {
+	for put := 0; put < values; put += w.batch {
+		if _, err := w.client.Do(ctx, w.nextCall()); err != nil {
+			return err
 		}
 	}
-	return times, nil
+	return nil
+}
+
+func (w *worker) measure(ctx context.Context, from time.Time, window time.Duration) error {
+	until := from.Add(window)
+	for time.Now().Before(until) {
+		call := w.nextCall()
+		began := time.Now()
+		if _, err := w.client.Do(ctx, call); err != nil {
+			return err
+		}
+		if ended := time.Now(); ended.After(from) && ended.Before(until) {
+			w.times = append(w.times, ended.Sub(began))
+		}
+	}
+	return nil
+}
+
+func (w *worker) nextCall() clientv3.Op {
+	puts := make([]clientv3.Op, w.batch)
+	for i := range puts {
+		w.serial++
+		at := w.serial * 521 % poolBytes
+		puts[i] = clientv3.OpPut(fmt.Sprintf("rec/%016x", w.serial), w.values[at:at+valueBytes])
+	}
+	if w.batch == 1 {
+		return puts[0]
+	}
+	return clientv3.OpTxn(nil, puts, nil)
 }

@@ -32,6 +32,7 @@ func main() {
 	flag.StringVar(&plan.at, "at", atLeader, "the member to call: leader, follower, or each with its own workers")
 	flag.IntVar(&plan.workers, "workers", 1, "callers, each with one call outstanding")
 	flag.IntVar(&plan.batch, "batch", 1, "puts per call; more than one make a transaction")
+	flag.IntVar(&plan.fill, "fill", 0, "values that are put before the warm-up")
 	flag.DurationVar(&plan.warmUp, "warm-up", 2*time.Second, "time before the measurement")
 	flag.DurationVar(&plan.window, "window", 7*time.Second, "time of the measurement")
 	flag.Parse()
@@ -46,7 +47,8 @@ func main() {
 }
 
 func run(program, dir string, etcd *cluster, plan load) error {
-	ctx, cancel := context.WithTimeout(context.Background(), plan.warmUp+plan.window+2*time.Minute)
+	fillTimeout := time.Duration(plan.fill) * time.Millisecond
+	ctx, cancel := context.WithTimeout(context.Background(), fillTimeout+plan.warmUp+plan.window+2*time.Minute)
 	defer cancel()
 	defer etcd.stop()
 	if err := etcd.start(ctx, program, dir); err != nil {

@@ -1,38 +1,59 @@
-//! Batches in a ledger that has millions of records, beside etcd's in an empty cluster.
+//! Batches of the mix beside etcd's, on a new cluster and after ten million records.
 
 use super::spread::{Spread, rounded};
 use super::{Bench, ETCD_BATCHES, MIX, Pairs, RATE, number};
 
-const LEAVES: &str = "3000000";
 /// Long enough for several spills and the compactions that follow them.
 const WINDOW_SECONDS: &str = "30";
 const MIB: f64 = 1024.0 * 1024.0;
 
-/// Fills a new ledger with plain batches in each round, runs the mix on it, and prints a table.
+struct Row {
+    title: &'static str,
+    /// Its name in `muniment bench`.
+    load: &'static str,
+    /// The records that both systems get before the warm-up.
+    fill: &'static str,
+}
+
+const ROWS: [Row; 4] = [
+    Row { title: "The mix, on a new ledger", load: MIX, fill: "0" },
+    Row { title: "The same with 10,000 grants", load: "grants-256x8", fill: "0" },
+    Row { title: "The same with both sides reporting", load: "sides-256x8", fill: "0" },
+    Row { title: "The mix, after 10⁷ records of it", load: MIX, fill: "10000000" },
+];
+
+/// Runs each row on new clusters in each round, and prints a table.
 pub(super) fn compare(bench: &Bench, rounds: u8) -> Result<(), String> {
-    let mut plain = Pairs::new();
-    let mut mixed = Pairs::new();
+    let [workers, puts] = ETCD_BATCHES;
+    let window = format!("{WINDOW_SECONDS}s");
+    let mut results = ROWS.map(|row| (row, Pairs::new()));
     let mut peak_mib: f64 = 0.0;
 
     for round in 1..=rounds {
-        let [workers, puts] = ETCD_BATCHES;
-        let etcd = number(&bench.etcd(&["-workers", workers, "-batch", puts])?, RATE.0)?;
+        // Rows that follow each other share a run of etcd.
+        let mut etcd = (None, 0.0);
 
-        let report =
-            bench.muniment(None, &["--only", MIX, "--leaves", LEAVES, "--window", WINDOW_SECONDS])?;
-        let filling = number(&report, "fill_records_per_s")?;
-        let mix = number(&report, RATE.0)?;
-        eprintln!("round {round} of {rounds}: plain {filling:.0}, mix {mix:.0}, etcd {etcd:.0} records/s");
+        for (Row { title, load, fill }, pairs) in &mut results {
+            if etcd.0 != Some(*fill) {
+                let report =
+                    bench.etcd(&["-workers", workers, "-batch", puts, "-window", &window, "-fill", fill])?;
+                etcd = (Some(*fill), number(&report, RATE.0)?);
+            }
 
-        plain.push([filling, etcd]);
-        mixed.push([mix, etcd]);
-        peak_mib = peak_mib.max(number(&report, "peak_rss_bytes")? / MIB);
+            let options = ["--only", load, "--leaves", "0", "--window", WINDOW_SECONDS, "--fill", fill];
+            let report = bench.muniment(None, &options)?;
+            let ours = number(&report, RATE.0)?;
+            eprintln!("round {round} of {rounds}, {title}: Muniment {ours:.0}, etcd {:.0} records/s", etcd.1);
+
+            pairs.push([ours, etcd.1]);
+            peak_mib = peak_mib.max(number(&report, "peak_rss_bytes")? / MIB);
+        }
     }
 
-    println!("\n| Records/s, at {LEAVES} leaves | Muniment | etcd | Ratio |\n|---|---|---|---|");
-    for (title, pairs) in [("Plain batches, the second half", &plain), ("The mix, afterwards", &mixed)] {
+    println!("\n| Records/s | Muniment | etcd | Ratio |\n|---|---|---|---|");
+    for (row, pairs) in &results {
         let [ours, theirs, ratio] = Spread::of_pairs(pairs);
-        println!("| {title} | {ours} | {theirs} | {ratio} |");
+        println!("| {} | {ours} | {theirs} | {ratio} |", row.title);
     }
     println!("\nThe members' peak memory was {} MiB.", rounded(peak_mib));
     Ok(())

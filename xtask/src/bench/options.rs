@@ -12,7 +12,7 @@ These compare Muniment with etcd, and print Markdown tables. They need Go and Ja
   cities      three members with a round trip of 30 ms between them
   distances   the same with 5 ms, with 60 ms, and with five members
   loopback    three members with no delay; rewrites docs/etcd.svg
-  filled      batches in a ledger of three million records; needs 20 GB of disk
+  filled      batches of the mix, in a new ledger and after ten million records; needs 40 GB of disk
   receipts    the time to make a receipt in a large ledger; Muniment alone, and once
 
   --rounds NUMBER   how often each system runs each load, 1 to 99 (default: 5)

@@ -76,6 +76,9 @@ pub struct BenchArguments {
     /// Warm-up time per workload, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(0..=600))]
     warm_up: u64,
+    /// Records that each workload writes before its warm-up, in batches.
+    #[arg(long, value_name = "NUMBER", default_value_t = 0, conflicts_with = "library")]
+    fill: u64,
     /// Run only the workloads whose name contains NAME. May be repeated.
     #[arg(long, value_name = "NAME")]
     only: Vec<String>,
@@ -184,7 +187,7 @@ async fn measure(
     let record_bytes = usize::try_from(arguments.record_bytes).context("the size of a record")?;
     let round_trip = report.round_trip;
     let library = &arguments.library[..];
-    let plan = Plan { record_bytes, warm_up, window, round_trip, library };
+    let plan = Plan { record_bytes, fill: arguments.fill, warm_up, window, round_trip, library };
     let (mixes, accesses): (Vec<&Load>, Vec<&Load>) = loads.iter().partition(|load| load.is_mix());
 
     let run = async |load: &Load, processes: &Processes, leader: usize, report: &mut Report| {

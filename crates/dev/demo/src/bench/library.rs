@@ -18,7 +18,7 @@ use muniment_proto::submission::Level;
 use prost::Message as _;
 
 use super::load::{Measured, Plan};
-use super::mix::Mix;
+use super::mix::{Mix, Parties};
 use super::records::Records;
 use super::resource_usage as cost;
 use crate::{Process, Processes};
@@ -78,6 +78,9 @@ async fn access(processes: &Processes, member: usize, bytes: usize) -> anyhow::R
     let client = processes.client(member, &[member])?;
     let run = getrandom::u64()?;
     let records = Records::new(&client, &processes.nodes[member].region, bytes, run)?;
-    let Record { region, actor, body, .. } = Mix::prepare(&client, Arc::new(records), run).await?.access(0);
+
+    let parties = Parties { own: format!("bureau:{}", processes.nodes[member].code), grantee: None };
+    let mix = Mix::prepare(&client, Arc::new(records), run, parties, 1).await?;
+    let Record { region, actor, body, .. } = mix.access(0);
     Ok(Record { region, actor, body, ..Record::default() })
 }

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 
 use super::disk::ms;
 use super::distance::{Latency, RoundTrip};
-use super::mix::{Mix, ensure_unflagged};
+use super::mix::{Mix, Parties, ensure_unflagged};
 use super::records::Records;
 use super::{library, resource_usage as cost};
 use crate::Processes;
@@ -29,10 +29,26 @@ enum Shape {
     /// This many records a call, at level `Committed`.
     Batch(usize),
     /// The same, with the records of a [`Mix`] instead of accesses that cite nothing.
-    Mix(usize),
+    Mix(usize, Variant),
     /// One stream, its records acknowledged one by one.
     Stream,
 }
+
+/// How a mix differs from the usual one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Variant {
+    Usual,
+    /// Its connections have [`MANY_GRANTS`] together.
+    ManyGrants,
+    /// Every second connection is the consumer's bureau, and reports under the grants of the one before.
+    BothSides,
+}
+
+/// The grants of each connection of a mix.
+const GRANTS: usize = 64;
+const MANY_GRANTS: usize = 10_000;
+/// The records per call before the warm-up.
+const FILL_BATCH: usize = 256;
 
 const COMMIT: Shape = Shape::Single(Level::Committed);
 const RECEIPT: Shape = Shape::Single(Level::Cosigned);
@@ -66,7 +82,19 @@ pub(super) const LOADS: &[Load] = &[
     Load { name: "batch-256x8", workers: 8, shape: Shape::Batch(256), target: Target::Leader },
     Load { name: "stream-1", workers: 1, shape: Shape::Stream, target: Target::Leader },
     Load { name: "stream-4", workers: 4, shape: Shape::Stream, target: Target::Leader },
-    Load { name: "mix-256x8", workers: 8, shape: Shape::Mix(256), target: Target::Leader },
+    Load { name: "mix-256x8", workers: 8, shape: Shape::Mix(256, Variant::Usual), target: Target::Leader },
+    Load {
+        name: "grants-256x8",
+        workers: 8,
+        shape: Shape::Mix(256, Variant::ManyGrants),
+        target: Target::Leader,
+    },
+    Load {
+        name: "sides-256x8",
+        workers: 8,
+        shape: Shape::Mix(256, Variant::BothSides),
+        target: Target::Both,
+    },
 ];
 
 /// The loads for members with a round trip between them.
@@ -130,6 +158,8 @@ struct Window {
 /// How every workload is run.
 pub(super) struct Plan<'a> {
     pub(super) record_bytes: usize,
+    /// The records that are written before the warm-up.
+    pub(super) fill: u64,
     pub(super) warm_up: Duration,
     pub(super) window: Duration,
     pub(super) round_trip: Option<RoundTrip>,
@@ -204,6 +234,7 @@ async fn run_here(
     plan: &Plan<'_>,
 ) -> anyhow::Result<Measured> {
     let callers = callers(load, members, processes, plan.record_bytes).await?;
+    fill(&callers, plan.fill).await?;
 
     let from = Instant::now() + plan.warm_up;
     let span = Window { from, until: from + plan.window };
@@ -231,8 +262,9 @@ async fn run_here(
 
 impl Load {
     pub(super) const fn is_mix(&self) -> bool {
-        matches!(self.shape, Shape::Mix(_))
+        matches!(self.shape, Shape::Mix(..))
     }
+
     /// Returns the number of workers, and the member that each of their connections goes to.
     fn workers_and_members(&self, members: usize, leader: usize) -> (usize, Vec<usize>) {
         let followers: Vec<usize> = (0..members).filter(|member| *member != leader).collect();
@@ -257,27 +289,73 @@ async fn callers(
     let mut run = [0; 8];
     getrandom::fill(&mut run).context("generate a random number")?;
 
-    let mut callers = Vec::new();
-    for (&member, connection) in members.iter().zip(0..) {
+    let bureau = |member: usize| format!("bureau:{}", processes.nodes[member].code);
+
+    let mut callers: Vec<Caller> = Vec::new();
+    for (connection, &member) in members.iter().enumerate() {
         // A node signs for its own bureau's clients only, so each bureau's clients call its own node.
         let client = processes.client(member, &[member])?;
         let region = &processes.nodes[member].region;
-        let run = u64::from_be_bytes(run).wrapping_add(connection);
+        let run = u64::from_be_bytes(run).wrapping_add(u64::try_from(connection)?);
         let records = Arc::new(Records::new(&client, region, record_bytes, run)?);
 
-        let mix = if load.is_mix() {
-            Some(Mix::prepare(&client, Arc::clone(&records), run).await?.into())
-        } else {
-            None
+        let parties = Parties { own: bureau(member), grantee: None };
+        let mix = match load.shape {
+            Shape::Mix(_, Variant::BothSides) if connection % 2 == 1 => {
+                let providers = callers.last().and_then(|caller| caller.mix.as_deref());
+                providers.map(|mix| mix.of_consumer(Arc::clone(&records), run, parties.own))
+            }
+            Shape::Mix(_, variant) => {
+                let grants =
+                    if variant == Variant::ManyGrants { MANY_GRANTS / members.len() } else { GRANTS };
+                let grantee = (variant == Variant::BothSides).then(|| bureau(members[connection + 1]));
+                let parties = Parties { grantee, ..parties };
+                Some(Mix::prepare(&client, Arc::clone(&records), run, parties, grants).await?)
+            }
+            Shape::Single(_) | Shape::Batch(_) | Shape::Stream => None,
         };
-        callers.push(Caller { member, client, records, mix });
+        callers.push(Caller { member, client, records, mix: mix.map(Arc::new) });
     }
 
     Ok(callers)
 }
 
+/// Has the callers write at least so many records together.
+async fn fill(callers: &[Caller], records: u64) -> anyhow::Result<()> {
+    let batches_each = records.div_ceil(u64::try_from(FILL_BATCH * callers.len())?);
+
+    let mut fillers = JoinSet::new();
+    for caller in callers.iter().cloned() {
+        fillers.spawn(async move {
+            for _ in 0..batches_each {
+                caller.submit_batch(FILL_BATCH).await?;
+            }
+            anyhow::Ok(())
+        });
+    }
+
+    while let Some(done) = fillers.join_next().await {
+        done?.context("fill the ledger")?;
+    }
+    Ok(())
+}
+
+impl Caller {
+    /// Writes one batch, and returns when its call began.
+    async fn submit_batch(&self, size: usize) -> anyhow::Result<Instant> {
+        let next = |_| self.mix.as_ref().map_or_else(|| self.records.next(), |mix| mix.next());
+        let batch = self.client.prepare_batch((0..size).map(next))?;
+
+        let begun = Instant::now();
+        for result in self.client.submit_batch(&batch, Level::Committed).await? {
+            ensure_unflagged(result?.place.map(|place| place.verdict).filter(|_| self.mix.is_some()))?;
+        }
+        Ok(begun)
+    }
+}
+
 async fn work(shape: Shape, caller: Caller, span: Window) -> anyhow::Result<Samples> {
-    let Caller { client, records, mix, .. } = caller;
+    let Caller { client, records, .. } = caller.clone();
     let mut samples = Samples::default();
 
     while Instant::now() < span.until {
@@ -288,15 +366,8 @@ async fn work(shape: Shape, caller: Caller, span: Window) -> anyhow::Result<Samp
                 client.submit(&prepared, level).await?;
                 (begun, 1)
             }
-            Shape::Batch(size) | Shape::Mix(size) => {
-                let next = |_| mix.as_ref().map_or_else(|| records.next(), |mix| mix.next());
-                let batch = client.prepare_batch((0..size).map(next))?;
-                let begun = Instant::now();
-                let results = client.submit_batch(&batch, Level::Committed).await?;
-                for result in results {
-                    ensure_unflagged(result?.place.map(|place| place.verdict).filter(|_| mix.is_some()))?;
-                }
-                (begun, u64::try_from(size)?)
+            Shape::Batch(size) | Shape::Mix(size, _) => {
+                (caller.submit_batch(size).await?, u64::try_from(size)?)
             }
             Shape::Stream => return stream(client, records, span).await,
         };

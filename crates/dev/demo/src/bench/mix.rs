@@ -13,44 +13,99 @@ use muniment_proto::submission::Level;
 
 use super::records::Records;
 
-const GRANTS: u64 = 64;
-const ISSUERS: u64 = 16;
+/// The most grants in one call.
+const GRANTS_PER_BATCH: usize = 256;
+
+/// The bureaus' own names in a mix.
+pub(super) struct Parties {
+    /// The submitter's. It issues the licences, because those of a name without an owner are not judged.
+    pub(super) own: String,
+    /// That of the bureau which reports the other side. Without one, each grant has a grantee that reports nothing.
+    pub(super) grantee: Option<String>,
+}
 
 /// Generates the mix for one connection. No record of it is refused or flagged.
 pub(super) struct Mix {
     records: Arc<Records>,
     run: u64,
-    grants: Vec<LeafIndex>,
+    issuer: String,
+    side: v1::Side,
+    provider: String,
+    data_set: String,
+    /// Each grant with its grantee.
+    grants: Vec<(LeafIndex, String)>,
     serial: AtomicU64,
 }
 
 impl Mix {
     /// Publishes a data set, and grants it. `run` keeps the names of different generators distinct.
-    pub(super) async fn prepare(client: &Client, records: Arc<Records>, run: u64) -> anyhow::Result<Self> {
-        let mut mix = Self { records, run, grants: Vec::new(), serial: AtomicU64::new(0) };
+    pub(super) async fn prepare(
+        client: &Client,
+        records: Arc<Records>,
+        run: u64,
+        parties: Parties,
+        grant_count: usize,
+    ) -> anyhow::Result<Self> {
+        let name = format!("{:08x}", run % (1 << 32));
+        let provider = format!("org:provider-{name}");
+        let data_set = format!("dataset:bench/{name}");
+
         let published = v1::CataloguePublished {
-            data_set: mix.data_set(),
-            provider: mix.party("provider", 0),
+            data_set: data_set.clone(),
+            provider: provider.clone(),
             title: "Benchmark".to_owned(),
             share_class: v1::ShareClass::Conditional.into(),
             version: 1,
             ..Default::default()
         };
-        submit(client, [mix.with(Body::CataloguePublished(published))]).await?;
+        submit(client, [records.envelope(Body::CataloguePublished(published), None)]).await?;
 
-        let granted = |grant| v1::AuthorisationGranted {
-            grantor: mix.party("provider", 0),
-            grantee: mix.party("consumer", grant),
-            data_sets: vec![mix.data_set()],
-            valid: Some(v1::Period { from_ms: 1, to_ms: 0 }),
-            quota_rows: 1 << 40,
-            ..Default::default()
+        let grantee =
+            |number| parties.grantee.clone().unwrap_or_else(|| format!("org:consumer-{name}-{number}"));
+        let grantees: Vec<String> = (0..grant_count).map(grantee).collect();
+        let granted = |grantee: &String| {
+            let terms = v1::AuthorisationGranted {
+                grantor: provider.clone(),
+                grantee: grantee.clone(),
+                data_sets: vec![data_set.clone()],
+                valid: Some(v1::Period { from_ms: 1, to_ms: 0 }),
+                quota_rows: 1 << 40,
+                ..Default::default()
+            };
+            records.envelope(Body::AuthorisationGranted(terms), None)
         };
 
-        let grants: Vec<Record> =
-            (0..GRANTS).map(|grant| mix.with(Body::AuthorisationGranted(granted(grant)))).collect();
-        mix.grants = submit(client, grants).await?;
-        Ok(mix)
+        let mut leaves = Vec::new();
+        for batch in grantees.chunks(GRANTS_PER_BATCH) {
+            leaves.extend(submit(client, batch.iter().map(granted).collect::<Vec<_>>()).await?);
+        }
+
+        let grants = leaves.into_iter().zip(grantees).collect();
+        let side = v1::Side::Provider;
+        Ok(Self {
+            records,
+            run,
+            issuer: parties.own,
+            side,
+            provider,
+            data_set,
+            grants,
+            serial: AtomicU64::new(0),
+        })
+    }
+
+    /// The mix of the bureau that holds this one's grants.
+    pub(super) fn of_consumer(&self, records: Arc<Records>, run: u64, issuer: String) -> Self {
+        Self {
+            records,
+            run,
+            issuer,
+            side: v1::Side::Consumer,
+            provider: self.provider.clone(),
+            data_set: self.data_set.clone(),
+            grants: self.grants.clone(),
+            serial: AtomicU64::new(0),
+        }
     }
 
     pub(super) fn next(&self) -> Record {
@@ -58,6 +113,7 @@ impl Mix {
         let round = serial / 5;
         let random = Suite::Blake3.hash(&[&serial.to_be_bytes()]).0;
         let pick = |among: u64| random[..7].iter().fold(0, |sum, byte| sum << 8 | u64::from(*byte)) % among;
+        let grant = usize::from(u16::from_be_bytes([random[7], random[8]])) % self.grants.len();
 
         match serial % 5 {
             0 => {
@@ -76,7 +132,7 @@ impl Mix {
             1 => {
                 let (issuer, licence) = self.licence(pick(round + 1));
                 let mode = v1::LicenceUse::Shown.into();
-                let relying = self.party("consumer", pick(GRANTS));
+                let relying = self.grants[grant].1.clone();
                 self.with(Body::LicenceUsed(v1::LicenceUsed {
                     licence,
                     issuer,
@@ -85,17 +141,21 @@ impl Mix {
                     ..Default::default()
                 }))
             }
-            _ => self.access(pick(GRANTS)),
+            _ => self.access(grant),
         }
     }
 
-    pub(super) fn access(&self, grant: u64) -> Record {
+    /// An access under the grant at this position.
+    pub(super) fn access(&self, grant: usize) -> Record {
+        let (leaf, grantee) = &self.grants[grant];
+
         let mut record = self.records.next();
         if let Some(Body::AccessExecuted(access)) = &mut record.body {
-            let leaf = usize::try_from(grant).ok().and_then(|grant| self.grants.get(grant));
-            access.authorisation = leaf.map(|leaf| v1::Leaf { index: leaf.0 });
-            (access.provider, access.consumer) = (self.party("provider", 0), self.party("consumer", grant));
-            access.data_set = self.data_set();
+            access.authorisation = Some(v1::Leaf { index: leaf.0 });
+            access.side = self.side.into();
+            access.provider.clone_from(&self.provider);
+            access.consumer.clone_from(grantee);
+            access.data_set.clone_from(&self.data_set);
         }
         record
     }
@@ -104,16 +164,8 @@ impl Mix {
         self.records.envelope(body, None)
     }
 
-    fn party(&self, role: &str, number: u64) -> String {
-        format!("org:{role}-{:08x}-{number}", self.run % (1 << 32))
-    }
-
-    fn data_set(&self) -> String {
-        format!("dataset:bench/{:08x}", self.run % (1 << 32))
-    }
-
     fn licence(&self, number: u64) -> (String, String) {
-        (self.party("issuer", number % ISSUERS), format!("licence:food/{number:x}"))
+        (self.issuer.clone(), format!("licence:food/{:08x}-{number:x}", self.run % (1 << 32)))
     }
 }
 
