@@ -174,7 +174,8 @@ impl Audits {
 
         for LedgerRecord { stub, record, record_digest, .. } in &self.later {
             let record = record.as_ref().expect("an auditor reads all");
-            let submitted = Submitted { record, bytes: &record.encode_to_vec(), digest: record_digest };
+            let submitted =
+                Submitted { record, bytes: &record.encode_to_vec(), digest: record_digest, original: None };
 
             let judged = saved.replay.leaf(stub, Some(submitted)).expect("the state is in memory");
             assert!(judged.is_ok() || !is_genuine, "{judged:?}");

@@ -10,7 +10,7 @@ use muniment_core::receipt::Receipt;
 use muniment_core::state_digest::SnapshotStatement;
 use muniment_core::{Blind, LogIndex, RaftTerm, RulesVersion, TreeSize};
 use muniment_raft::wire::FORMATS;
-use muniment_state_machine::{Alarm, EntryPosition, Ledger, verify_batch};
+use muniment_state_machine::{Alarm, EntryPosition, Halt, Ledger, verify_batch};
 
 use crate::Target;
 use crate::fixtures::{bytes, chosen, unhex, vectors};
@@ -118,8 +118,11 @@ impl Peers {
         let is_batch = Batch::decode(&bytes).map(|batch| assert_eq!(batch.encode(), bytes)).is_ok();
         let mut ledger = self.ledger.clone();
         let at = EntryPosition { log_index: LogIndex(1), raft_term: RaftTerm(1) };
-        let applied =
-            ledger.apply(at, &verify_batch(&ledger.context(), bytes)).expect("no batch halts a member");
+        let applied = ledger
+            .apply::<Halt>(at, &verify_batch(&ledger.context(), bytes), |_| {
+                unreachable!("the ledger is empty")
+            })
+            .expect("no batch halts a member");
         let is_fault = |alarm: &Alarm| matches!(alarm, Alarm::VerifyFault { .. } | Alarm::RuleFault { .. });
         assert!(!applied.alarms.iter().any(is_fault), "{:?}", applied.alarms);
         assert!(applied.leaves.is_empty(), "no seed has records that their admission covers");

@@ -17,7 +17,7 @@ use muniment_core::{
     UnixMillis, Verdict, record,
 };
 use muniment_log_parser::{Import, Mapping, Rows};
-use muniment_state_machine::{EntryPosition, Ledger, Outcome, verify_batch};
+use muniment_state_machine::{EntryPosition, Halt, Ledger, Outcome, verify_batch};
 use muniment_synthetic::generator::{Options, Traffic};
 
 use harness::ledger::contact;
@@ -91,7 +91,9 @@ impl Driver {
         let batch = encode_batch(&header, &[encode_admission_part(&admission, &submitted)]);
         let verified = verify_batch(&self.ledger.context(), batch.into());
         let at = EntryPosition { log_index: LogIndex(self.entries), raft_term: RaftTerm(1) };
-        let applied = self.ledger.apply(at, &verified).expect("the rules are known");
+        let applied =
+            self.ledger.apply::<Halt>(at, &verified, |leaf| panic!("no record corrects leaf {leaf}"));
+        let applied = applied.expect("the rules are known");
         let outcomes = applied.parts.iter().flat_map(outcomes_of);
         let appended = outcomes.map(|outcome| match outcome {
             Outcome::Appended { leaf, verdict, reused_request_id: false } => (*leaf, *verdict),

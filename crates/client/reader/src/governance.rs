@@ -136,7 +136,7 @@ fn apply<'a>(replay: &mut Replay, found: &'a LedgerRecord) -> Result<&'a Record>
         return Err(Error::Inconsistent(why));
     };
 
-    let applied = replay.governance(*leaf, stub, Submitted { record, bytes, digest });
+    let applied = replay.governance(*leaf, stub, Submitted { record, bytes, digest, original: None });
     applied.map_err(|why| {
         Error::Inconsistent(format!("leaf {leaf} deviates from the rules: run `muniment audit run`: {why}"))
     })?;

@@ -38,6 +38,39 @@ fn a_network_audit_is_complete_for_an_auditor_and_reports_what_others_cannot_rec
 }
 
 #[test]
+fn an_audit_reads_a_corrected_small_access_again() {
+    let mut bureaus = Bureaus::bootstrap(&FOUNDERS[..1], "");
+    let submit = |kind: &str, body: Value| {
+        let record =
+            json!({"actor": {"system": "system:t"}, "occurred_at": {"from_ms": now_ms()}, kind: body});
+        fs::write(bureaus.at("record.json"), record.to_string()).unwrap();
+        json(&bureaus.decide("hefei", "muniment record submit record.json -o json").expect_code(0))
+    };
+
+    bureaus.decide("hefei", "muniment catalogue publish a --title A").expect_code(0);
+    let terms = json!({"grantor": "bureau:hefei", "grantee": "org:clinic", "data_sets": ["dataset:a"],
+        "valid": {"from_ms": 1}, "quota_rows": 10_000});
+    let grant = submit("authorisation_granted", terms);
+    let access = |exchange: &str| {
+        json!({"side": "SIDE_PROVIDER", "exchange": exchange, "provider": "bureau:hefei", "consumer": "org:clinic",
+            "data_set": "dataset:a", "authorisation": {"index": grant["leaf"]}, "rows": 2})
+    };
+
+    let first = submit("access_executed", access("a"));
+    submit("corrected", json!({"target": {"index": first["leaf"]}, "field": "rows", "value": "9999"}));
+    let second = submit("access_executed", access("b"));
+    assert!(second.to_string().contains("A09"), "{second}");
+
+    let online = json(&bureaus.decide("hefei", "muniment audit run -o json").expect_code(0));
+    bureaus.stop("hefei");
+    let offline =
+        bureaus.run("hefei", "muniment audit run --dir hefei/data --founding hefei/founding -o json");
+    for audit in [online, json(&offline.expect_code(0))] {
+        assert_eq!(audit["verdicts"], second["leaf"].as_u64().unwrap() + 1);
+    }
+}
+
+#[test]
 fn every_verdict_of_the_demo_is_recomputed_from_a_directory() {
     let dir = demo_dir();
     let mut found = fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect::<Vec<_>>();

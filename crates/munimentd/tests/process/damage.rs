@@ -5,7 +5,8 @@ use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
 use std::process::Stdio;
 
-use muniment_core::BureauNumber;
+use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, v1};
 use muniment_proto::admin::v1::NodeState;
 use muniment_proto::submission::Level;
 use muniment_raft::AlarmCode;
@@ -113,6 +114,45 @@ async fn a_follower_with_a_damaged_newest_tree_file_signs_nothing_until_a_peer_h
     ledger.stop(&[leader, damaged]).await;
     assert!(fs::read(file(damaged)).expect("it is there").starts_with(&sound), "it is what it was");
     assert!(fsck(&ledger.data_dir(damaged)) > RECORDS + RECORDS_WHILE_DAMAGED);
+}
+
+/// Applying a correction reads its target. A member must neither guess what a damaged one said, nor stop.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_member_repairs_a_damaged_record_before_it_applies_its_correction() {
+    let mut ledger = Ledger::bootstrap().await;
+    let leader = ledger.leader().await;
+    let damaged = (leader + 1) % 3;
+    let client = ledger.client(leader);
+
+    let target = ledger.submit(&client, 1, Level::Cosigned).await.place.expect("it has a leaf").leaf;
+    let size = f64::from(u32::try_from(target.0 + 1).expect("a small number"));
+    until(async || (ledger.metric(damaged, "muniment_tree_size").await >= size).then_some(())).await;
+
+    let path = ledger.data_dir(damaged).join("ledger/records/3y/00000000");
+    let sound = fs::read(&path).expect("it is there");
+    let opened = fs::OpenOptions::new().write(true).open(&path).expect("it is there");
+    let last = sound.len() - 1;
+    opened.write_all_at(&[sound[last] ^ 0x20], last as u64).expect("it is long enough");
+
+    let corrected = v1::Corrected {
+        target: Some(v1::Leaf { index: target.0 }),
+        field: "rows".to_owned(),
+        value: "7".to_owned(),
+        reason: String::new(),
+    };
+    let correction = v1::Record { body: Some(Body::Corrected(corrected)), ..ledger.access(&client, 2) };
+    let correction = client.prepare(correction).expect("a valid record");
+    client.submit(&correction, Level::Cosigned).await.expect("the other two sign");
+
+    until(async || {
+        let metrics = ledger.try_metrics(damaged).await?;
+        (metrics["muniment_tree_size"] > size && metrics["muniment_damaged_places"] == 0.0).then_some(())
+    })
+    .await;
+    assert!(fs::read(&path).expect("it is there").starts_with(&sound), "it is what it was");
+
+    ledger.kill((leader + 2) % 3);
+    assert_eq!(cosigned_by(&ledger, leader, 3).await, numbers([leader, damaged]));
 }
 
 /// A repair fetches whole files, so each member must be able to use a peer's file that is damaged elsewhere.

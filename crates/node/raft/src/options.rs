@@ -180,7 +180,7 @@ impl Default for Limits {
             seal_lag_max: Duration::from_secs(10),
             disk_reserve_bytes: 256 * MIB,
             recovery_point_bytes: 64 * MIB,
-            world_dump_bytes: 128 * MIB,
+            world_dump_bytes: 512 * MIB,
             spill_bytes: muniment_object_store::SPILL_BYTES,
             derived_leaves: 1 << 20,
             derived_bytes: 1024 * MIB,

@@ -19,6 +19,7 @@ use muniment_evidence::read_answer_lines;
 use muniment_io::UsageError;
 use muniment_object_store::{StateDir, StateOptions};
 use muniment_state_machine::StateView;
+use muniment_state_machine::judge::Original;
 use muniment_state_machine::replay::{Replay, Submitted};
 use muniment_storage::FileDisk;
 
@@ -293,13 +294,20 @@ impl<'a> Auditor<'a> {
         }
     }
 
-    /// Audits the next leaf, whose content has been checked against its stub.
+    /// The earlier leaf whose record is needed to judge the next one.
+    pub(crate) fn needed_original(&self, stub: &Stub, record: Option<&v1::Record>) -> Option<LeafIndex> {
+        self.replay.needed_original(stub, record.filter(|_| self.is_judging)?)
+    }
+
+    /// Audits the next leaf, whose content has been checked against its stub. `original` is the record of its
+    /// [`Self::needed_original`].
     pub(crate) fn leaf(
         &mut self,
         stub: &Stub,
         content: &Content,
         record: Option<&v1::Record>,
         digest: &Hash,
+        original: Option<&Original>,
     ) {
         match content {
             Content::Withheld { .. } => self.stop_judging("it is withheld; an auditor's role reads all"),
@@ -307,7 +315,7 @@ impl<'a> Auditor<'a> {
                 self.stop_judging("its rules version needs a newer build");
             }
             Content::Open { record: bytes, .. } if self.is_judging => {
-                self.judge(stub, record.map(|record| Submitted { record, bytes, digest }));
+                self.judge(stub, record.map(|record| Submitted { record, bytes, digest, original }));
             }
             Content::Open { .. } => {}
         }

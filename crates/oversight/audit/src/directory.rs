@@ -10,6 +10,7 @@ use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
 use muniment_core::{BureauNumber, Hash, LeafIndex, TreeSize};
 use muniment_io::UsageError;
 use muniment_state_machine::StateView;
+use muniment_state_machine::judge::Original;
 use muniment_storage::disk::Disk;
 use muniment_storage::fsck::{CheckLeaf, check_leaves, fsck};
 use muniment_storage::ledger::{Checkpoints, View, open_to_read};
@@ -103,12 +104,20 @@ fn replay(
         let checked = check_each(identity.suite, &identity.ledger_id, &open.collect::<Vec<_>>(), |leaf| leaf);
         for ((stub, (blind, record)), checked) in stubs.iter().zip(bodies).zip(checked) {
             match checked {
-                Ok(open) => auditor.leaf(
-                    &open.stub,
-                    &Content::Open { blind, record },
-                    open.record.as_ref(),
-                    &open.record_digest,
-                ),
+                Ok(open) => {
+                    let needed = auditor.needed_original(&open.stub, open.record.as_ref());
+                    let original =
+                        needed.map(|leaf| files.checked_leaf(leaf)).transpose()?.and_then(Original::of);
+
+                    let content = Content::Open { blind, record };
+                    auditor.leaf(
+                        &open.stub,
+                        &content,
+                        open.record.as_ref(),
+                        &open.record_digest,
+                        original.as_ref(),
+                    );
+                }
                 Err(error) => {
                     auditor.deviation(format!("leaf {}: {error}", auditor.next()));
                     auditor.stop_judging("it does not match its stub");

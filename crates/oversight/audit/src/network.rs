@@ -6,6 +6,8 @@ use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::{LeafIndex, TreeSize};
 use muniment_proto::header::Freshness;
+use muniment_proto::record_filter::RecordName;
+use muniment_state_machine::judge::Original;
 
 use crate::auditor::Auditor;
 use crate::{Error, Options, Report, Result, StateFile};
@@ -108,7 +110,18 @@ impl Source<'_> {
                     found.leaf
                 )));
             }
-            auditor.leaf(&found.stub, &found.content, found.record.as_ref(), &found.record_digest);
+
+            let original = match auditor.needed_original(&found.stub, found.record.as_ref()) {
+                Some(leaf) => self.original(leaf).await?,
+                None => None,
+            };
+            auditor.leaf(
+                &found.stub,
+                &found.content,
+                found.record.as_ref(),
+                &found.record_digest,
+                original.as_ref(),
+            );
             saving.save_if_due(auditor)?;
 
             // Prefetched pages are always ready, so a signal would otherwise go unseen.
@@ -117,6 +130,19 @@ impl Source<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Fetches the record that a correction is about. The audit has judged it before, so it must be proven and open.
+    async fn original(self, leaf: LeafIndex) -> Result<Option<Original>> {
+        let found = Box::pin(self.client.get(RecordName::Leaf(leaf), self.freshness)).await?;
+
+        if found.is_withheld() || found.included_in.is_none() {
+            return Err(Error::Failed(format!(
+                "the member did not prove the record of leaf {leaf}, which a correction is about: try again, or ask \
+                 another member"
+            )));
+        }
+        Ok(found.record.map(|record| Original { stub: found.stub, record }))
     }
 }
 

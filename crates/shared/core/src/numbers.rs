@@ -156,6 +156,8 @@ impl RulesVersion {
     pub const OWNED_ISSUERS: Self = Self(6);
     /// The first version under which a decision can depend on its object being unchanged.
     pub const CONDITIONS: Self = Self(6);
+    /// The first version under which the state stores nothing for a small access, and reads a correction's target.
+    pub const SMALL_ACCESSES: Self = Self(6);
     /// The newest version that this build knows.
     pub const NEWEST: Self = Self(6);
 

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use fjall::compaction::Leveled;
-use fjall::config::{BlockSizePolicy, PartitioningPolicy, PinningPolicy};
+use fjall::config::{BlockSizePolicy, CompressionPolicy, PartitioningPolicy, PinningPolicy};
 use fjall::{
     AbstractTree as _, Database, Keyspace, KeyspaceCreateOptions, PersistMode, Readable as _, Snapshot,
 };
@@ -24,6 +24,8 @@ use crate::sweeper::Sweeper;
 const CACHE_BYTES: u64 = 64 * 1024 * 1024;
 /// The top level of a table's index stays in memory. Larger blocks make it smaller.
 const BLOCK_BYTES: u32 = 16 * 1024;
+/// The state's objects are read one by one and at random, so a read should check few bytes and decompress none.
+const OBJECT_BLOCK_BYTES: u32 = 4 * 1024;
 /// A node reserves 1,024 descriptors for all of its files.
 const OPEN_FILES_MAX: usize = 200;
 /// Ingestion has no back-pressure of its own, and fjall's format counts only 255 runs in a level.
@@ -60,7 +62,12 @@ fn io_error(error: fjall::Error) -> io::Error {
 
 impl Engine for Fjall {
     fn open(&self, disk: &Arc<dyn Disk>, dir: &Path) -> io::Result<Box<dyn Table>> {
-        Ok(Box::new(FjallTable::open_on(disk.as_ref(), dir, Leveled::default())?))
+        let options = KeyspaceCreateOptions::default()
+            .compaction_strategy(Arc::new(Leveled::default()))
+            .data_block_size_policy(BlockSizePolicy::all(OBJECT_BLOCK_BYTES))
+            .data_block_compression_policy(CompressionPolicy::disabled());
+
+        Ok(Box::new(FjallTable::open_on(disk.as_ref(), dir, options)?))
     }
 
     fn read_threads(&self) -> usize {
@@ -74,19 +81,22 @@ impl FjallTable {
     /// # Errors
     /// If the table is damaged, or the disk fails.
     pub fn open(dir: &Path) -> io::Result<Self> {
-        Self::open_on(&FileDisk, dir, Leveled::default().with_table_target_size(SMALL_TABLE_BYTES))
+        let options = KeyspaceCreateOptions::default()
+            .compaction_strategy(Arc::new(Leveled::default().with_table_target_size(SMALL_TABLE_BYTES)))
+            .data_block_size_policy(BlockSizePolicy::all(BLOCK_BYTES));
+
+        Self::open_on(&FileDisk, dir, options)
     }
 
-    fn open_on(disk: &dyn Disk, dir: &Path, compaction: Leveled) -> io::Result<Self> {
+    /// A table that exists keeps the options with which it was created.
+    fn open_on(disk: &dyn Disk, dir: &Path, options: KeyspaceCreateOptions) -> io::Result<Self> {
         fjall_checks::check(dir)?;
         let builder = Database::builder(dir).worker_threads(1).cache_size(CACHE_BYTES);
         let database = builder.max_cached_files(Some(OPEN_FILES_MAX)).open().map_err(io_error)?;
 
         // Filters and indexes grow with the table, so they too must go through the cache.
         let options = || {
-            KeyspaceCreateOptions::default()
-                .compaction_strategy(Arc::new(compaction))
-                .data_block_size_policy(BlockSizePolicy::all(BLOCK_BYTES))
+            options
                 .filter_block_pinning_policy(PinningPolicy::all(false))
                 .index_block_pinning_policy(PinningPolicy::all(false))
                 .filter_block_partitioning_policy(PartitioningPolicy::all(true))

@@ -8,24 +8,38 @@ mod guard;
 mod snapshot;
 
 use muniment_core::batch::{BatchHeader, SealMark};
-use muniment_core::{LogIndex, RaftTerm, TreeSize};
+use muniment_core::{LeafIndex, LogIndex, RaftTerm, TreeSize, record, v1};
 
 pub use self::admission::untimely;
 use crate::Ledger;
 use crate::applied::{Alarm, Applied, EntryPosition, Halt, PartOutcome};
+use crate::judge::Original;
+use crate::rules::needed_original;
 use crate::verify::{VerifiedBatch, VerifiedContent, VerifiedPart};
 
 /// A batch that crosses a multiple of this many leaves is sealed even if the leader did not request it.
 const SEAL_EVERY_LEAVES: u64 = 65_536;
 
+/// Reads a leaf of an earlier entry. `Ok(None)` if the ledger wrote it.
+pub(crate) type ReadOriginal<'a> = &'a mut dyn FnMut(LeafIndex) -> Result<Option<Original>, Unreadable>;
+
+/// A leaf could not be read. The caller of [`apply`] knows why.
+pub(crate) struct Unreadable;
+
 struct BatchRun<'a> {
     ledger: &'a mut Ledger,
+    read: ReadOriginal<'a>,
     log_index: LogIndex,
     applied: Applied,
     located: admission::LastLocated,
 }
 
-pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatch) -> Result<Applied, Halt> {
+pub(crate) fn apply<'a>(
+    ledger: &'a mut Ledger,
+    at: EntryPosition,
+    batch: &VerifiedBatch,
+    read: ReadOriginal<'a>,
+) -> Result<Applied, Halt> {
     let EntryPosition { log_index, raft_term } = at;
     let known = ledger.rules().version();
     let needed = ledger.state.head.rules;
@@ -36,7 +50,7 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
     // This refuses a state that an earlier fault left half changed.
     ledger.state.settle(log_index)?;
 
-    let mut run = BatchRun::new(ledger, log_index);
+    let mut run = BatchRun::new(ledger, log_index, read);
     match &batch.content {
         Err(error) => run.alarm(Alarm::NoBatch { log_index, error: *error }),
         Ok((header, _)) if header.ledger_id != run.ledger.ledger_id() => {
@@ -72,7 +86,7 @@ pub(crate) fn apply(ledger: &mut Ledger, at: EntryPosition, batch: &VerifiedBatc
 }
 
 impl<'a> BatchRun<'a> {
-    fn new(ledger: &'a mut Ledger, log_index: LogIndex) -> Self {
+    fn new(ledger: &'a mut Ledger, log_index: LogIndex, read: ReadOriginal<'a>) -> Self {
         let head = &ledger.state.head;
         let applied = Applied {
             accepted_at: head.accepted_at,
@@ -86,11 +100,30 @@ impl<'a> BatchRun<'a> {
             alarms: Vec::new(),
         };
 
-        Self { ledger, log_index, applied, located: admission::LastLocated::default() }
+        Self { ledger, read, log_index, applied, located: admission::LastLocated::default() }
     }
 
     fn alarm(&mut self, alarm: Alarm) {
         self.applied.alarms.push(alarm);
+    }
+
+    /// The earlier record that judging this one needs. If it cannot be read, it seems absent, and the state fails.
+    fn original(&mut self, judged: &v1::Record) -> Option<Original> {
+        let state = &self.ledger.state;
+        let leaf = needed_original(state, state.head.rules, judged)?;
+
+        // The size in `applied` is still that before this batch.
+        if let Some(position) = leaf.0.checked_sub(self.applied.size.0) {
+            let own = self.applied.leaves.get(usize::try_from(position).ok()?)?;
+            let is_submitted = own.stub.submitter.0 != 0;
+            let record = record::decode(&own.record, None).ok().filter(|_| is_submitted)?;
+            return Some(Original { stub: own.stub, record });
+        }
+
+        (self.read)(leaf).unwrap_or_else(|Unreadable| {
+            state.abandon(format!("leaf {leaf} could not be read for its correction"));
+            None
+        })
     }
 
     fn begin(&mut self, header: &BatchHeader, raft_term: RaftTerm) {

@@ -70,6 +70,7 @@ pub fn check_access(
         accepted_at: now,
         occurred: Period::claimed(record.occurred_at.as_ref()),
         side: None,
+        is_small: false,
     };
 
     let check = match rules {

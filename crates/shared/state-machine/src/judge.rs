@@ -2,14 +2,15 @@
 
 use std::fmt;
 
+use muniment_core::leaf::CheckedLeaf;
 use muniment_core::members::MemberList;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis, Verdict, v1};
+use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, Stub, UnixMillis, Verdict, v1};
 
 use crate::applied::Rejection;
 use crate::state::LedgerState;
 use crate::state::entities::Bureau;
-use crate::state::exchanges::SideReport;
+use crate::state::exchanges::{Remembered, SHARED_QUEUE, SideName, SideReport, SmallAccess};
 use crate::state::names::Names;
 use crate::state::object::{Entity, Object, encode_key};
 use crate::state::period::Period;
@@ -35,13 +36,35 @@ pub struct Candidate<'a> {
     pub occurred: Period,
     /// The side of an exchange that it reports.
     pub side: Option<SideReport>,
+    /// Whether it is counted without being stored. Only rules version 6 sets this.
+    pub is_small: bool,
+}
+
+/// The earlier record that a correction is about.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Original {
+    /// Its stub.
+    pub stub: Stub,
+    /// The record.
+    pub record: v1::Record,
+}
+
+impl Original {
+    /// `None` if the ledger wrote the leaf.
+    #[must_use]
+    pub fn of(leaf: CheckedLeaf) -> Option<Self> {
+        Some(Self { stub: leaf.stub, record: leaf.record? })
+    }
 }
 
 /// What an accepted record changes in the state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
     pub(crate) objects: Vec<(Vec<u8>, Object)>,
-    pub(crate) side: Option<SideReport>,
+    /// The name and the content under which the window remembers the record.
+    pub(crate) side: Option<(SideName, [u8; 16])>,
+    /// What else it remembers of a small access.
+    pub(crate) small: Option<SmallAccess>,
     pub(crate) members: Option<MemberList>,
     pub(crate) rules: Option<RulesVersion>,
 }
@@ -57,6 +80,16 @@ impl Effects {
         self.objects.push((encode_key::<E>(key), entity.into_object()));
     }
 
+    /// The last object that was put under a key.
+    pub(crate) fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
+        if self.objects.is_empty() {
+            return None;
+        }
+
+        let key = encode_key::<E>(key);
+        self.objects.iter().rfind(|(put, _)| *put == key).and_then(|(_, object)| E::of(object))
+    }
+
     /// Sets one object and nothing else.
     pub(crate) fn of<E: Entity>(key: &E::Key, entity: E) -> Self {
         let mut effects = Self::none();
@@ -66,8 +99,9 @@ impl Effects {
 }
 
 impl LedgerState {
-    pub(crate) fn apply_effects(&mut self, effects: Effects) {
-        let Effects { objects, side, members, rules } = effects;
+    /// Applies the effects of the record that becomes the next leaf.
+    pub(crate) fn apply_effects(&mut self, submitter: BureauNumber, effects: Effects) {
+        let Effects { objects, side, small, members, rules } = effects;
         for (key, object) in objects {
             let is_bureau = Bureau::of(&object).is_some();
             Names::update(&mut self.names, &key, &object);
@@ -75,8 +109,11 @@ impl LedgerState {
             self.bureaus += usize::from(is_bureau && is_new);
         }
 
-        if let Some(side) = side {
-            self.exchanges.insert(side);
+        if let Some((name, content)) = side {
+            let queue =
+                if self.head.rules >= RulesVersion::SMALL_ACCESSES { submitter } else { SHARED_QUEUE };
+            self.exchanges
+                .insert(queue, Remembered { name, content, leaf: self.head.size.next_leaf(), small });
         }
         if members.is_some() {
             self.next_members = members;
@@ -106,7 +143,13 @@ pub trait Rules: fmt::Debug + Send + Sync {
     /// The version: stub byte 2.
     fn version(&self) -> RulesVersion;
 
-    /// Judges one record.
+    /// The objects that judging a record needs, and that the state has not stored yet. They are stored only if the
+    /// record is appended.
+    fn rebuild(&self, _: &LedgerState, _: &Candidate<'_>, _: Option<&Original>) -> Effects {
+        Effects::none()
+    }
+
+    /// Judges one record, in a state that has the objects of [`Self::rebuild`].
     ///
     /// # Errors
     /// A [`Rejection`] for an impossible decision; facts are never refused for being wrong.

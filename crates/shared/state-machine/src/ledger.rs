@@ -6,11 +6,11 @@ use std::sync::Arc;
 use muniment_core::founding::Founding;
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::state_digest::StateDigest;
-use muniment_core::{Hash, LedgerId, LogIndex, terms};
+use muniment_core::{Hash, LeafIndex, LedgerId, LogIndex, terms};
 
 use crate::applied::{Applied, EntryPosition, Halt};
-use crate::apply;
-use crate::judge::Rules;
+use crate::apply::{self, Unreadable};
+use crate::judge::{Candidate, Judgement, Original, Rules};
 use crate::rules::{V1, V2, V3, V4, V5, V6};
 use crate::state::dump::{Keep, RestoreError};
 use crate::state::store::{Storage, Store, StoreFault, StoreSnapshot};
@@ -156,6 +156,17 @@ impl Ledger {
         &*self.versions[earlier.min(self.versions.len() - 1)]
     }
 
+    /// Judges a record by the rules in force. Its effects include the objects that were rebuilt for it.
+    pub(crate) fn judge(&mut self, candidate: &Candidate<'_>, original: Option<&Original>) -> Judgement {
+        self.state.rebuilt = self.rules().rebuild(&self.state, candidate, original);
+        let judged = self.rules().judge(&self.state, candidate);
+        let rebuilt = std::mem::take(&mut self.state.rebuilt);
+
+        let mut accepted = judged?;
+        accepted.effects.objects.splice(..0, rebuilt.objects);
+        Ok(accepted)
+    }
+
     /// What the verify stage needs to know.
     #[must_use]
     pub fn context(&self) -> VerifyContext {
@@ -180,11 +191,25 @@ impl Ledger {
         self.state.view()
     }
 
-    /// Applies the next entry. Deterministic: it reads only the entry and the state.
+    /// Applies the next entry. Deterministic: it reads only the entry, the state, and the records that its corrections
+    /// are about. `read` gives such a record of an earlier entry, or `None` if the ledger wrote that leaf.
     ///
     /// # Errors
-    /// [`Halt`]: the entry has no result, and no later one may be applied to this state.
-    pub fn apply(&mut self, at: EntryPosition, batch: &VerifiedBatch) -> Result<Applied, Halt> {
-        apply::apply(self, at, batch)
+    /// [`Halt`], or the error of `read`. The entry has no result, and no later one may be applied to this state.
+    pub fn apply<E: From<Halt>>(
+        &mut self,
+        at: EntryPosition,
+        batch: &VerifiedBatch,
+        mut read: impl FnMut(LeafIndex) -> Result<Option<Original>, E>,
+    ) -> Result<Applied, E> {
+        let mut read_error = None;
+        let applied = apply::apply(self, at, batch, &mut |leaf| {
+            read(leaf).map_err(|error| {
+                read_error = Some(error);
+                Unreadable
+            })
+        });
+
+        read_error.map_or_else(|| Ok(applied?), Err)
     }
 }

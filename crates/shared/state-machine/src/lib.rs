@@ -5,7 +5,8 @@
 //!
 //! Guarantees: the same entries in the same order give the same leaves, outcomes, alarms and state on every
 //! node, at any time, whatever views are held. Bad input is a typed refusal. A rule that fails flags its
-//! record and stops nothing. A failed read of the object store is an error, and never a result.
+//! record and stops nothing. A failed read of the object store, or of a corrected record, is an error and
+//! never a result.
 //!
 //! Must never: do I/O of its own, read a clock, the environment or configuration, run async code, or let
 //! the seed or the order of a hash table, the number of threads or a float affect a result.

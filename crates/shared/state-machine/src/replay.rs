@@ -8,8 +8,8 @@ use thiserror::Error;
 
 use crate::Ledger;
 use crate::applied::Rejection;
-use crate::judge::{Accepted, Candidate};
-use crate::rules::is_imported;
+use crate::judge::{Accepted, Candidate, Original};
+use crate::rules::{is_imported, needed_original};
 use crate::side::{push_side, side_of};
 use crate::state::StateView;
 use crate::state::period::Period;
@@ -51,6 +51,8 @@ pub struct Submitted<'a> {
     pub bytes: &'a [u8],
     /// Its digest.
     pub digest: &'a muniment_core::Hash,
+    /// The record of the leaf that [`Replay::needed_original`] names, unless the ledger wrote that leaf.
+    pub original: Option<&'a Original>,
 }
 
 /// What begins at the end of the last leaf's batch. A state dump omits it.
@@ -111,6 +113,12 @@ impl Replay {
     #[must_use]
     pub fn view(&self) -> StateView {
         self.ledger.view()
+    }
+
+    /// The earlier leaf whose record is needed to judge the next one, if that is a correction.
+    #[must_use]
+    pub fn needed_original(&self, stub: &Stub, record: &v1::Record) -> Option<LeafIndex> {
+        needed_original(&self.ledger.state, stub.rules, record)
     }
 
     /// Judges the next leaf. `submitted` is `None` if the ledger wrote it. Later leaves are judged against
@@ -207,7 +215,7 @@ impl Replay {
         submitted: Submitted<'_>,
         body: &Body,
     ) -> Result<Verdict, Deviation> {
-        let Submitted { record, bytes, .. } = submitted;
+        let Submitted { record, bytes, original, .. } = submitted;
         let state = &self.ledger.state;
 
         let mut inputs = HashInputs::new();
@@ -221,16 +229,17 @@ impl Replay {
             leaf: state.head.size.next_leaf(),
             accepted_at: stub.accepted_at,
             occurred: Period::claimed(record.occurred_at.as_ref()),
-            side: hashes.map(|hashes| side_of(&hashes[0], &hashes[1])),
+            side: hashes.as_ref().and_then(|hashes| hashes.first_chunk()).map(side_of),
+            is_small: false,
         };
 
         let accepted = if stub.verdict.has(Flag::X01) {
             Accepted { verdict: Verdict::NONE.with(Flag::X01), ..Accepted::default() }
         } else {
-            self.ledger.rules().judge(state, &candidate).map_err(Deviation::Refused)?
+            self.ledger.judge(&candidate, original).map_err(Deviation::Refused)?
         };
 
-        self.ledger.state.apply_effects(accepted.effects);
+        self.ledger.state.apply_effects(stub.submitter, accepted.effects);
         Ok(accepted.verdict)
     }
 

@@ -29,4 +29,5 @@ pub(crate) use v5::sole_report::is_exchange_taken;
 pub use v5::status::LicenceStatus;
 pub use v6::V6;
 pub(crate) use v6::changes::last_change;
+pub(crate) use v6::needed_original;
 pub(crate) use v6::unstated::unstated_limits;

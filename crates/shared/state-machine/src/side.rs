@@ -1,9 +1,9 @@
 //! Identifies the side of an exchange that a record reports, and the content of that report (S03).
 
 use muniment_core::v1::record::Body;
-use muniment_core::{Hash, HashInputs, Kind, Suite, v1};
+use muniment_core::{BureauNumber, Hash, HashInputs, Kind, Suite, v1};
 
-use crate::state::exchanges::SideReport;
+use crate::state::exchanges::{SideName, SideReport};
 use crate::state::stream::short_digest;
 
 /// The number of the first body field of `muniment.v1.Record`. Envelope fields have lower numbers.
@@ -15,7 +15,7 @@ const NAME: &[u8] = b"muniment/v1/exchange\0";
 const CONTENT: &[u8] = b"muniment/v1/exchange content\0";
 const ROW: &[u8] = b"muniment/v1/exchange row\0";
 
-/// Adds the hash inputs for the name and content of a record's side. Returns whether it reports one.
+/// Adds the hash inputs for the name, the content and the row of a record's side. Returns whether it reports one.
 ///
 /// The name covers the submitter, kind, side and exchange. The submitter is included so that one bureau's
 /// false report cannot flag another's later honest one. The kind is included because an access and a delivery
@@ -30,23 +30,42 @@ pub(crate) fn push_side(inputs: &mut HashInputs, record: &v1::Record, bytes: &[u
         _ => return false,
     };
 
-    let kind = Kind::of(body).number();
-    let submitter = record.submitter.to_be_bytes();
-    inputs.push([NAME, &submitter, &[kind], &side.to_be_bytes(), exchange.as_bytes()]);
+    push_name(inputs, BureauNumber(record.submitter), Kind::of(body), side, exchange);
 
     let time = record.occurred_at.unwrap_or_default();
     let (from, until) = (time.from_ms.to_be_bytes(), time.end().0.to_be_bytes());
     inputs.push([CONTENT, &from, &until, body_bytes(bytes)]);
+
+    push_row(inputs, body, bytes);
     true
 }
 
-pub(crate) fn side_of(name: &Hash, content: &Hash) -> SideReport {
-    SideReport { name: short_digest(name), content: short_digest(content) }
+/// The side that the hashes of [`push_side`]'s inputs describe.
+pub(crate) fn side_of([name, content, row]: &[Hash; 3]) -> SideReport {
+    let row = std::array::from_fn(|at| row.0[at]);
+    SideReport { name: short_digest(name), content: short_digest(content), row }
+}
+
+/// The name of the side that a bureau's access would report.
+pub(crate) fn access_name(suite: Suite, submitter: BureauNumber, side: v1::Side, exchange: &str) -> SideName {
+    let mut inputs = HashInputs::new();
+    push_name(&mut inputs, submitter, Kind::AccessExecuted, side.into(), exchange);
+    short_digest(&suite.hash_each(&inputs)[0])
+}
+
+fn push_name(inputs: &mut HashInputs, submitter: BureauNumber, kind: Kind, side: i32, exchange: &str) {
+    inputs.push([
+        NAME,
+        &submitter.0.to_be_bytes(),
+        &[kind.number()],
+        &side.to_be_bytes(),
+        exchange.as_bytes(),
+    ]);
 }
 
 /// Identifies the log row from which a record was made. It covers the whole record, but for the stream
 /// position and the citation, which two writers of one row may choose differently.
-pub(crate) fn row_digest(suite: Suite, body: &Body, bytes: &[u8]) -> Hash {
+fn push_row(inputs: &mut HashInputs, body: &Body, bytes: &[u8]) {
     let (envelope, field) = bytes.split_at(bytes.len() - body_bytes(bytes).len());
     // Skip the field's tag and length.
     let mut start = 0;
@@ -58,7 +77,7 @@ pub(crate) fn row_digest(suite: Suite, body: &Body, bytes: &[u8]) -> Hash {
     };
     let [before_stream, after_stream] = without_field(envelope, STREAM_FIELD);
     // No field starts with 00, so that byte ends the envelope.
-    suite.hash(&[ROW, before_stream, after_stream, &[0], before_citation, after_citation])
+    inputs.push([ROW, before_stream, after_stream, &[0], before_citation, after_citation]);
 }
 
 /// The body field, with its tag. It is everything after the envelope, since fields ascend in canonical bytes.

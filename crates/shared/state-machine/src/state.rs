@@ -55,6 +55,7 @@ use self::store::StoreFault;
 use self::stream::{Stream, StreamContent};
 use self::streams::{StreamName, Streams};
 pub use self::view::StateView;
+use crate::judge::Effects;
 
 /// The state machine state. Only apply and replay change it.
 #[derive(Clone, Debug)]
@@ -77,6 +78,8 @@ pub struct LedgerState {
     pub(crate) names: Arc<Names>,
     /// The stored objects that the current record has read.
     loaded: Loaded,
+    /// The objects that were rebuilt for the current record. They replace those in `objects` while it is judged.
+    pub(crate) rebuilt: Effects,
 }
 
 impl LedgerState {
@@ -122,6 +125,7 @@ impl LedgerState {
             streams: Streams::default(),
             names: Arc::new(names),
             loaded: Loaded::default(),
+            rebuilt: Effects::none(),
         }
     }
 
@@ -214,7 +218,12 @@ impl LedgerState {
     /// The object of a key. If it cannot be read, it seems absent, and [`Self::settle`] fails.
     #[must_use]
     pub(crate) fn get<E: Entity>(&self, key: &E::Key) -> Option<&E> {
-        self.objects.load(key, &self.loaded)
+        self.rebuilt.get(key).or_else(|| self.objects.load(key, &self.loaded))
+    }
+
+    /// Makes [`Self::settle`] fail from now on, because the entry cannot be finished.
+    pub(crate) fn abandon(&self, why: String) {
+        self.loaded.fail(StoreFault(why));
     }
 
     /// Ends the work on one record of the entry `log_index`, and makes room in memory for the next.
@@ -222,6 +231,7 @@ impl LedgerState {
     /// After a fault, this state and all results since the last call must be dropped. They may rest on an
     /// object that only seemed absent. Nothing of them reaches the store, and every later call fails too.
     pub(crate) fn settle(&mut self, log_index: LogIndex) -> Result<(), StoreFault> {
+        self.rebuilt = Effects::none();
         self.loaded.clear();
         self.loaded.check()?;
         self.objects.make_room(Some(log_index))
@@ -237,12 +247,6 @@ impl LedgerState {
     #[must_use]
     pub const fn requests(&self) -> &RequestWindow {
         &self.requests
-    }
-
-    /// The window of exchange sides.
-    #[must_use]
-    pub const fn exchanges(&self) -> &ExchangeWindow {
-        &self.exchanges
     }
 
     /// The bureau whose admissions a key may sign at `now`; `None` if unknown, retired, expired or revoked.

@@ -24,6 +24,7 @@ use muniment_core::{Blind, Hash, HashInputs, Kind, LedgerId, Reason, RequestId, 
 
 use self::sides::find_sides;
 use crate::applied::{RecordBytes, Rejection};
+use crate::packed_terms::PackedTerms;
 use crate::state::exchanges::SideReport;
 use crate::state::stream::short_digest;
 
@@ -104,6 +105,7 @@ pub(crate) struct CheckedRecord {
     pub(crate) kind: Kind,
     /// The keys of its index terms, without flags, strictly ascending.
     pub(crate) term_keys: Vec<Hash>,
+    pub(crate) terms: PackedTerms,
     pub(crate) side: Option<SideReport>,
 }
 
@@ -249,16 +251,13 @@ impl DecodedBatch {
 }
 
 impl VerifiedPart {
-    /// Its valid records, with the sides that they report.
-    pub(crate) fn records(&self) -> impl Iterator<Item = (&v1::Record, Option<SideReport>)> + Clone {
+    /// Its valid records.
+    pub(crate) fn records(&self) -> impl Iterator<Item = &v1::Record> + Clone {
         let records = match &self.0 {
             VerifiedContent::Admission(VerifiedAdmission { content: Ok(signed), .. }) => &signed.records[..],
             _ => &[],
         };
-        records
-            .iter()
-            .filter_map(|record| record.content.as_ref().ok())
-            .map(|checked| (&checked.record, checked.side))
+        records.iter().filter_map(|record| record.content.as_ref().ok()).map(|checked| &checked.record)
     }
 }
 
@@ -320,6 +319,7 @@ fn check_record(
         record: v1::Record::default(),
         kind: Kind::AccessExecuted,
         term_keys: Vec::new(),
+        terms: PackedTerms::default(),
         side: None,
     });
 
@@ -328,6 +328,7 @@ fn check_record(
 
     let terms = terms_of(&checked.record, checked.kind);
     checked.term_keys = memo.keys(&terms, Verdict::NONE);
+    checked.terms = PackedTerms::of(&terms);
     Ok(checked)
 }
 

@@ -31,6 +31,7 @@ pub mod rederive;
 mod registry;
 pub mod run;
 pub mod setup;
+mod small_accesses;
 mod sorted_file;
 pub mod stream_writer;
 pub mod timed_faults;

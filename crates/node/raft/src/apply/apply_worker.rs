@@ -40,7 +40,7 @@ use crate::peers::membership::Membership;
 const BACKLOG_BYTES: usize = 8 * 1024 * 1024;
 /// After this many panics at one entry, the node stays up without applying it.
 const ABORTS_MAX: u32 = 2;
-/// After this many new object stores have failed at one entry, the node fails.
+/// After this many new object stores or repairs for one entry, the node fails.
 const REBUILDS_MAX: u32 = 3;
 
 /// The queues to which the apply worker sends its results.
@@ -211,6 +211,15 @@ impl<R: Environment> ApplyWorker<R> {
             // service.
             match catch_unwind(AssertUnwindSafe(|| self.apply(log_id, batch.as_ref()))) {
                 Ok(Err(ApplyError::Store(fault))) if rebuilds < REBUILDS_MAX => self.rebuild(&fault).await?,
+                // A correction's target is damaged. The repair also replaces the half-changed state.
+                Ok(Err(ApplyError::Storage(_)))
+                    if rebuilds < REBUILDS_MAX && self.has_repairable_damage() =>
+                {
+                    self.repair_if_damaged().await?;
+                    if self.lifecycle.has_stopped() {
+                        return Ok(());
+                    }
+                }
                 Ok(applied) => break applied?,
                 Err(panic) => {
                     self.abort(index, &panic_message(&*panic));
@@ -224,6 +233,11 @@ impl<R: Environment> ApplyWorker<R> {
             responder.send(EntryResponse(outcome.map(Arc::new)));
         }
         self.tend_state().await
+    }
+
+    /// Whether a read has found damage, and the files can still be written.
+    fn has_repairable_damage(&self) -> bool {
+        self.machine.files.is_damaged() && self.machine.writer.health().first_failure().is_none()
     }
 
     /// Replaces a state whose object store has failed.

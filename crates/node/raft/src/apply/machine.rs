@@ -3,7 +3,8 @@
 use std::collections::VecDeque;
 
 use muniment_core::batch::BatchHeader;
-use muniment_core::{LogIndex, RaftTerm, TreeSize};
+use muniment_core::{LeafIndex, LogIndex, RaftTerm, TreeSize};
+use muniment_state_machine::judge::Original;
 use muniment_state_machine::{Applied, EntryPosition, Halt, Ledger, StoreFault, VerifiedBatch, verify_batch};
 use muniment_storage::ledger::{AppendBatch, AppendLeaf, BackgroundSync, RecoveryPointMeta, View, Writer};
 use muniment_storage::{Aborts, StorageError};
@@ -158,7 +159,7 @@ impl Machine {
             Some(compared) => compared?,
         };
 
-        let applied = self.ledger.apply(at, batch)?;
+        let applied = self.ledger.apply(at, batch, |leaf| read_original(&self.writer, leaf))?;
         let appended = self.append(&applied)?;
         assert_eq!(appended.size, applied.size, "state and tree grow by the same leaves");
 
@@ -242,6 +243,11 @@ impl Machine {
         }
         self.prefixes.push_back((size, prefix(&self.writer.root())));
     }
+}
+
+/// Reads the record that a correction is about.
+pub(crate) fn read_original(writer: &Writer, leaf: LeafIndex) -> Result<Option<Original>, ApplyError> {
+    Ok(Original::of(writer.checked_leaf(leaf)?))
 }
 
 /// The first eight bytes of a root, as entry headers carry them.

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use muniment_core::{LogIndex, RaftTerm};
 use muniment_object_store::STATE_DIR;
-use muniment_state_machine::{EntryPosition, Halt, Ledger, RestoreError, StoreFault, verify_batch};
+use muniment_state_machine::{EntryPosition, Ledger, RestoreError, StoreFault, verify_batch};
 use muniment_storage::fsck::Finding;
 use tokio::sync::oneshot;
 
-use crate::apply::machine::Machine;
+use crate::apply::machine::{Machine, read_original};
 use crate::apply::reopening::Reopening;
 use crate::apply::start_error::StartError;
 use crate::log::type_config::RaftPayload;
@@ -70,13 +70,9 @@ impl Reopening {
                 let (log_index, raft_term) =
                     (LogIndex(entry.log_id.index), RaftTerm(entry.log_id.leader_id.term));
                 if let RaftPayload::Normal(data) = entry.payload {
-                    match ledger
-                        .apply(EntryPosition { log_index, raft_term }, &verify_batch(&context, data.0))
-                    {
-                        Ok(_) => {}
-                        Err(Halt::Store(fault)) => return Err(fault.into()),
-                        Err(halt) => return Err(failed(&halt)),
-                    }
+                    let at = EntryPosition { log_index, raft_term };
+                    let batch = verify_batch(&context, data.0);
+                    ledger.apply(at, &batch, |leaf| read_original(&machine.writer, leaf))?;
                 }
                 next = log_index.0 + 1;
             }

@@ -19,7 +19,7 @@ use muniment_storage::ledger::{CheckpointAges, Checkpoints, DumpedState, OpenLed
 use muniment_storage::raft_log::{LogReader, LogWriter};
 use muniment_storage::{DataDir, Identity, SideFile, StorageError, check_log_start};
 
-use crate::apply::machine::{ApplyError, Machine};
+use crate::apply::machine::Machine;
 use crate::apply::own_log::{OwnLog, open_own_log};
 use crate::apply::published::LedgerView;
 use crate::apply::recent_leaves::RecentLeaves;
@@ -395,14 +395,6 @@ fn replay(
     dumped_at: Option<LogIndex>,
     recovery_point: RaftLogId,
 ) -> Result<(), StartError> {
-    let failed = |error: ApplyError| match error {
-        ApplyError::Storage(error) => StartError::Storage(error),
-        ApplyError::Store(fault) => StartError::Store(fault),
-        halt @ (ApplyError::Halt(_) | ApplyError::Aborted(_) | ApplyError::Panicked) => {
-            StartError::Replay(halt.to_string())
-        }
-    };
-
     let context = machine.ledger.context();
     let mut next = dumped_at.map_or(0, |index| index.0 + 1);
     while next <= recovery_point.index {
@@ -419,7 +411,7 @@ fn replay(
 
         for entry in entries {
             if let RaftPayload::Normal(data) = &entry.payload {
-                machine.apply(entry.log_id, &verify_batch(&context, data.0.clone())).map_err(failed)?;
+                machine.apply(entry.log_id, &verify_batch(&context, data.0.clone()))?;
             }
             next = entry.log_id.index + 1;
         }

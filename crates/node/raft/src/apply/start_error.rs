@@ -5,6 +5,7 @@ use muniment_state_machine::{RestoreError, StoreFault};
 use muniment_storage::{OpenError, StorageError};
 use thiserror::Error;
 
+use crate::apply::machine::ApplyError;
 use crate::log::codec::CodecError;
 
 /// Why a node does not start. Nothing that the next start needs has been changed.
@@ -40,4 +41,17 @@ pub enum StartError {
     /// Raft refused to start.
     #[error("cannot start Raft: {0}")]
     Raft(String),
+}
+
+/// An entry that was applied before has failed in a replay.
+impl From<ApplyError> for StartError {
+    fn from(error: ApplyError) -> Self {
+        match error {
+            ApplyError::Storage(error) => Self::Storage(error),
+            ApplyError::Store(fault) => Self::Store(fault),
+            halt @ (ApplyError::Halt(_) | ApplyError::Aborted(_) | ApplyError::Panicked) => {
+                Self::Replay(halt.to_string())
+            }
+        }
+    }
 }

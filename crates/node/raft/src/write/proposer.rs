@@ -333,9 +333,9 @@ impl<R: Environment> Proposer<R> {
         let limits = &self.core.limits;
         let reaches_limit = leaves >= limits.derived_leaves || bytes >= limits.derived_bytes;
 
-        // A dump rewrites the whole state. Waiting for half as many bytes of records bounds its cost per
+        // A dump rewrites the whole state. Waiting for twice as many bytes of records bounds its cost per
         // record.
-        let is_worth_a_dump = || view.state.store().is_none() || bytes >= self.core.dump_bytes() / 2;
+        let is_worth_a_dump = || view.state.store().is_none() || bytes / 2 >= self.core.dump_bytes();
         let has_grown = reaches_limit && is_worth_a_dump();
         let is_wanted =
             has_grown || self.core.gauges.is_snapshot_wanted() || self.snapshot_helps_member(bytes);

@@ -6,11 +6,13 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::leaf::CheckedLeaf;
 use muniment_core::roster::Roster;
 use muniment_core::{Blind, LeafIndex, Stub, TreeSize, Verdict};
 use muniment_object_store::StateDir;
 use muniment_raft::StartError;
 use muniment_raft::standalone::{Machine, log_id};
+use muniment_state_machine::judge::Original;
 use muniment_state_machine::replay::{Deviation, Replay, Submitted};
 use muniment_state_machine::{Ledger, StoreFault};
 use muniment_storage::DataDir;
@@ -76,6 +78,12 @@ impl Rebuild<'_> {
             let admission = admission.or_else(|| (!leaves.iter().all(is_own)).then(Vec::new));
             let has_lost_admission = admission.as_ref().is_some_and(Vec::is_empty);
 
+            // A lost record cannot be corrected. Its loss is noted at its own leaf.
+            let earlier = |leaf: LeafIndex| match leaf.0.checked_sub(writer.size().0) {
+                Some(position) => leaves.get(usize::try_from(position).ok()?)?.checked.clone(),
+                None => writer.checked_leaf(leaf).ok(),
+            };
+
             for (index, found) in (writer.size().0..).zip(&leaves) {
                 let stub = found.leaf.stub.and_then(|stub| Stub::decode(&stub).ok());
                 match (&stub, &found.checked) {
@@ -87,7 +95,7 @@ impl Rebuild<'_> {
                 if let Some(signed) = signer.zip(stub.map(|stub| stub.submitter)) {
                     signers.entry(signed).or_insert(LeafIndex(index));
                 }
-                if state.is_none() && !judge.apply(stub, found).map_err(StartError::from)? {
+                if state.is_none() && !judge.apply(stub, found, earlier).map_err(StartError::from)? {
                     losses.not_in_state.insert(stub.map(|stub| stub.kind), LeafIndex(index));
                 }
             }
@@ -136,14 +144,30 @@ struct Judge {
 
 impl Judge {
     /// Judges the next leaf, and returns whether the state has its effect.
-    fn apply(&mut self, stub: Option<Stub>, found: &Found) -> Result<bool, StoreFault> {
-        let record = found.leaf.payload.get(size_of::<Blind>()..).zip(found.checked.as_ref());
-        let submitted = record.and_then(|(bytes, checked)| {
-            Some(Submitted { record: checked.record.as_ref()?, bytes, digest: &checked.record_digest })
-        });
+    fn apply(
+        &mut self,
+        stub: Option<Stub>,
+        found: &Found,
+        earlier: impl Fn(LeafIndex) -> Option<CheckedLeaf>,
+    ) -> Result<bool, StoreFault> {
         // A leaf without a stub must still take its index. Only its time and rules version matter for that.
         let stub = stub.or(self.previous).unwrap_or_else(|| self.first_stub());
         self.previous = Some(stub);
+
+        let decoded = found.checked.as_ref().and_then(|checked| checked.record.as_ref());
+        let needed = decoded.and_then(|record| self.replay.needed_original(&stub, record));
+        let original = needed.and_then(earlier).and_then(Original::of);
+
+        let record = found.leaf.payload.get(size_of::<Blind>()..).zip(found.checked.as_ref());
+        let submitted = record.and_then(|(bytes, checked)| {
+            Some(Submitted {
+                record: decoded?,
+                bytes,
+                digest: &checked.record_digest,
+                original: original.as_ref(),
+            })
+        });
+
         let judged = self.replay.leaf(&stub, submitted)?;
         Ok(record.is_some() && !matches!(judged, Err(Deviation::Refused(_) | Deviation::Duplicate)))
     }

@@ -28,6 +28,7 @@ use muniment_proto::v1::check_access_request::Access;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, LicenceStatus, ResponseHeader};
 use muniment_reader::licence_records::decided_licence;
 use muniment_reader::{Basis, Directory, Source, Visit, VisitWhile};
+use muniment_state_machine::judge::Original;
 use muniment_state_machine::replay::{Deviation, Replay, Submitted};
 use muniment_state_machine::state::StateView;
 use muniment_state_machine::{Leaves, LicenceCorrections, check_access, may_read_among, told_closing};
@@ -186,11 +187,13 @@ impl Model {
         };
         let (leaf, bytes) = (LeafIndex(self.records.len() as u64), record.encode_to_vec());
         let digest = Suite::Blake3.hash(&[&bytes]);
-        match self
-            .replay
-            .leaf(&stub, Some(Submitted { record: &record, bytes: &bytes, digest: &digest }))
-            .unwrap()
-        {
+        let original = self.replay.needed_original(&stub, &record).and_then(|leaf| {
+            let earlier = self.records[usize::try_from(leaf.0).unwrap()].as_ref()?;
+            Some(Original { stub: earlier.stub, record: earlier.record.clone()? })
+        });
+        let submitted =
+            Submitted { record: &record, bytes: &bytes, digest: &digest, original: original.as_ref() };
+        match self.replay.leaf(&stub, Some(submitted)).unwrap() {
             Ok(()) => {}
             Err(Deviation::Verdict { computed, .. }) => stub.verdict = computed,
             Err(_) => {

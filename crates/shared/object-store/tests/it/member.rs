@@ -81,7 +81,10 @@ impl Member {
         let (expected, ledger) = (self.scene.apply_bytes(bytes.clone()), self.ledger.as_mut().unwrap());
         let at = EntryPosition { log_index: LogIndex(self.scene.log_index), raft_term: RaftTerm(1) };
         assert_eq!(expected.leaves.len(), records.len());
-        assert_eq!(ledger.apply(at, &verify_batch(&ledger.context(), bytes.into())), Ok(expected));
+        assert_eq!(
+            ledger.apply(at, &verify_batch(&ledger.context(), bytes.into()), no_original),
+            Ok(expected)
+        );
     }
 
     pub(crate) fn meta(&self) -> RecoveryPointMeta {

@@ -95,7 +95,10 @@ impl BatchRun<'_> {
 
         let records = &*within_rules(records, self.ledger.state.head.rules);
         let valid = records.iter().filter_map(|record| record.content.as_ref().ok());
-        self.ledger.state.exchanges.prefetch(valid.filter_map(|checked| checked.side.as_ref()));
+        self.ledger
+            .state
+            .exchanges
+            .prefetch(signer.bureau, valid.filter_map(|checked| checked.side.as_ref()));
 
         let leaves_before = self.applied.leaves.len();
         let mut outcomes = Vec::with_capacity(records.len());
@@ -290,6 +293,7 @@ impl BatchRun<'_> {
             accepted_at: self.applied.accepted_at,
             occurred: Period::claimed(checked.record.occurred_at.as_ref()),
             side: checked.side,
+            is_small: false,
         };
 
         if (source.has_log_rows || is_imported(state, &checked.record)) && is_copy(state, &candidate) {
@@ -299,8 +303,9 @@ impl BatchRun<'_> {
             return outcome;
         }
 
-        // Judging changes nothing, so unwinding out of it leaves the state as it was.
-        let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.rules().judge(state, &candidate)));
+        // Judging changes nothing that outlasts the record, so unwinding out of it leaves the state as it was.
+        let original = self.original(&checked.record);
+        let judged = catch_unwind(AssertUnwindSafe(|| self.ledger.judge(&candidate, original.as_ref())));
         let accepted = match judged {
             Ok(Ok(accepted)) => accepted,
             Ok(Err(rejection)) => return Outcome::Rejected(rejection),

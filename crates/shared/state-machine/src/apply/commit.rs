@@ -2,7 +2,6 @@
 
 use muniment_core::digest::{self, Salt};
 use muniment_core::leaf::CHUNK_LEAVES;
-use muniment_core::terms::terms_of;
 use muniment_core::{
     Blind, BureauNumber, Hash, HashInputs, Kind, LeafIndex, Nature, Stub, TreeSize, UnixMillis, Verdict,
     record,
@@ -30,7 +29,7 @@ impl BatchRun<'_> {
     /// Changes the state by a submitted record's effects and appends its leaf.
     pub(super) fn commit(&mut self, admitted: &Admitted<'_>, effects: Effects) -> LeafIndex {
         let Admitted { record, checked, submitter, verdict, part, position } = *admitted;
-        self.ledger.state.apply_effects(effects);
+        self.ledger.state.apply_effects(submitter, effects);
 
         let term_keys = self.with_flags(&checked.term_keys, verdict);
         let kind = checked.kind;
@@ -57,7 +56,7 @@ impl BatchRun<'_> {
             record: record.bytes.clone(),
             record_digest: record.record_digest,
             term_keys,
-            terms: PackedTerms::of(&terms_of(&checked.record, kind)),
+            terms: checked.terms.clone(),
             occurred_until_ms: checked.record.occurred_at.map_or(0, |time| time.end().0),
             first_of: None,
             admission: self.next_admission(),

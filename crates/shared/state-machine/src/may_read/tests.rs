@@ -80,8 +80,11 @@ fn state_of(caller: u32, roles: &[Role]) -> LedgerState {
             suspended: false,
         };
         state.objects.put(&BureauNumber(number), bureau);
-        state.apply_effects(Effects::of(&code(number), BureauCode(BureauNumber(number))));
-        state.apply_effects(Effects::of(&format!("bureau:{number}"), BureauCode(BureauNumber(number))));
+        state.apply_effects(BureauNumber(1), Effects::of(&code(number), BureauCode(BureauNumber(number))));
+        state.apply_effects(
+            BureauNumber(1),
+            Effects::of(&format!("bureau:{number}"), BureauCode(BureauNumber(number))),
+        );
     }
     state.objects.put(&DATA_SET.to_owned(), catalogue_entry(PROVIDER, code(PROVIDER)));
     let application = Application {
@@ -390,6 +393,9 @@ fn named_parties_read_confidential_records_and_a_bureau_takes_over_the_rights_to
 
     let (mut state, applied) =
         (recorded_by_the_stranger(), record(sample(Kind::SharingApplied).0, v1::Visibility::Unspecified));
-    state.apply_effects(Effects::of(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER))));
+    state.apply_effects(
+        BureauNumber(1),
+        Effects::of(&"org:health".to_owned(), BureauCode(BureauNumber(PROVIDER))),
+    );
     assert!(reads(&applied, PROVIDER, &state.view()) && !reads(&applied, STRANGER, &state.view()));
 }

@@ -152,7 +152,18 @@ pub(super) fn candidate<'a>(leaf: LeafIndex, stub: &Stub, record: &'a v1::Record
     let kind = Kind::of(body);
     let submitter = stub.submitter;
     let accepted_at = stub.accepted_at;
-    Some(Candidate { record, bytes: &[], body, kind, submitter, leaf, accepted_at, occurred, side: None })
+    Some(Candidate {
+        record,
+        bytes: &[],
+        body,
+        kind,
+        submitter,
+        leaf,
+        accepted_at,
+        occurred,
+        side: None,
+        is_small: false,
+    })
 }
 
 /// A state that has only one grant.

@@ -70,9 +70,9 @@ fn fact(state: &LedgerState, candidate: &Candidate<'_>) -> Accepted {
     if let Some(side) = candidate.side.filter(|_| state.rules() >= RulesVersion::FOLLOW_UP) {
         super::v4::repeats::judge(state, candidate, side, &mut accepted);
     } else if let Some(side) = candidate.side {
-        match state.exchanges().content(&side.name) {
-            None => accepted.effects.side = Some(side),
-            Some(content) if content == side.content => accepted.verdict.raise(Flag::S04),
+        match state.exchanges.get(candidate.submitter, &side.name) {
+            None => accepted.effects.side = Some((side.name, side.content)),
+            Some(first) if first.content == side.content => accepted.verdict.raise(Flag::S04),
             Some(_) => accepted.verdict.raise(Flag::S03),
         }
     }

@@ -2,19 +2,27 @@
 //! flags only if its issuer's name has an owner.
 //!
 //! The earlier versions' code for quotas and licences makes both distinctions. Checks also apply [`unstated`],
-//! quotas count a [`late_citation`], and the state keeps the [`changes`] that conditions are judged by.
+//! quotas count a [`late_citation`], and the state keeps the [`changes`] that conditions are judged by. It stores nothing
+//! for a [`small`] access.
 
 pub(super) mod changes;
 mod late_citation;
+mod rebuild;
+mod small;
 pub(super) mod unstated;
 
-use muniment_core::RulesVersion;
 use muniment_core::founding::Founding;
 use muniment_core::v1::record::Body;
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Verdict, v1};
 
+use super::Rechecked;
+use super::v4::edit::Target;
 use super::v5::V5;
-use crate::judge::{Candidate, Judgement, Rules};
+use crate::judge::{Accepted, Candidate, Effects, Judgement, Original, Rules};
 use crate::state::LedgerState;
+
+/// The flags of misuse, A01 to A11.
+const MISUSE: Verdict = Rechecked::FLAGS.with(Flag::A09).with(Flag::A10);
 
 /// Rules version 6.
 #[derive(Clone, Debug)]
@@ -26,14 +34,8 @@ impl V6 {
     pub fn new(founding: &Founding) -> Self {
         Self(V5::new(founding))
     }
-}
 
-impl Rules for V6 {
-    fn version(&self) -> RulesVersion {
-        RulesVersion::UNSTATED_LIMITS
-    }
-
-    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+    fn judge_once(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
         let mut accepted = self.0.judge(state, candidate)?;
 
         match candidate.body {
@@ -43,7 +45,54 @@ impl Rules for V6 {
             _ => late_citation::keep(state, candidate, &mut accepted),
         }
 
+        small::note(state, candidate, &mut accepted.effects);
         changes::note(state, candidate, &mut accepted.effects);
         Ok(accepted)
     }
+}
+
+impl Rules for V6 {
+    fn version(&self) -> RulesVersion {
+        RulesVersion::UNSTATED_LIMITS
+    }
+
+    fn rebuild(
+        &self,
+        state: &LedgerState,
+        candidate: &Candidate<'_>,
+        original: Option<&Original>,
+    ) -> Effects {
+        rebuild::rebuild(state, candidate, original)
+    }
+
+    fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+        if small::is_small(state, candidate) {
+            let accepted = self.judge_once(state, &Candidate { is_small: true, ..candidate.clone() })?;
+            if !must_be_stored(&accepted) {
+                return Ok(accepted);
+            }
+        }
+
+        self.judge_once(state, candidate)
+    }
+}
+
+/// A report of misuse must be recognised whenever it is repeated. So must one that a correction may bring under a quota.
+fn must_be_stored(accepted: &Accepted) -> bool {
+    accepted.verdict.0 & MISUSE.0 != 0 || late_citation::is_kept(&accepted.effects)
+}
+
+/// The earlier leaf whose record is needed to judge a record under these rules: the report that a correction is about.
+pub(crate) fn needed_original(
+    state: &LedgerState,
+    rules: RulesVersion,
+    record: &v1::Record,
+) -> Option<LeafIndex> {
+    let Some(Body::Corrected(corrected)) = &record.body else { return None };
+    if rules < RulesVersion::SMALL_ACCESSES {
+        return None;
+    }
+
+    let target = Target::of(state, BureauNumber(record.submitter), corrected)?;
+    Some(target.leaf).filter(|leaf| *leaf < state.head.size.next_leaf())
 }

@@ -1,9 +1,10 @@
 //! What rules version 4 keeps of the reports under a quota, and of those with a flag of misuse.
 //!
 //! A retry, a delivery or a correction may come after any number of other records. If the first report were
-//! forgotten by then, an honest bureau could be flagged. So these objects are never removed.
+//! forgotten by then, an honest bureau could be flagged. So these objects are never removed. From version 6, a
+//! small access gets them only once such a record comes.
 
-use muniment_core::{LeafIndex, Suite, UnixMillis};
+use muniment_core::{BureauNumber, LeafIndex, Suite, UnixMillis};
 
 use super::Reading;
 use super::entities::Authorisation;
@@ -126,6 +127,31 @@ layout! {
     pub struct QuotaRows {
         /// By side.
         pub used: RowsUsed,
+    }
+}
+
+layout! {
+    /// From rules version 6, what it takes to count a grant's small accesses without storing them.
+    #[derive(Default)]
+    pub struct SmallAccesses {
+        /// Whether its quota has counted a delivery under this version.
+        pub has_delivery: bool,
+        /// Each bureau's first small access that its quota counted, oldest first.
+        pub first: Vec<(BureauNumber, LeafIndex)>,
+    }
+}
+
+impl SmallAccesses {
+    pub(crate) fn first_of(&self, submitter: BureauNumber) -> Option<LeafIndex> {
+        self.first.iter().find(|(bureau, _)| *bureau == submitter).map(|(_, leaf)| *leaf)
+    }
+}
+
+layout! {
+    /// From rules version 6, the exchange ID to which a stored report was last corrected.
+    pub struct CorrectedExchange {
+        /// The ID.
+        pub exchange: String,
     }
 }
 

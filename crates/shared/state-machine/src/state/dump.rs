@@ -14,18 +14,20 @@ use super::LedgerState;
 use super::cells::{BUCKETS, bucket_of};
 use super::encode::{DUMP_TITLE, Digest};
 use super::entities::{AdmissionKey, Bureau, Head};
-use super::exchanges::{EXCHANGE_SIDES_MAX, ExchangeSide, ExchangeWindow, SideName, SideReport};
+use super::exchanges::{BureauSide, ExchangeWindow, SharedSide, SideName};
 use super::layout::{Layout, LayoutError};
 use super::loaded::Loaded;
 use super::names::Names;
 use super::object::{
-    Entity as _, Object, PREFIX_EXCHANGE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST, is_stored,
+    Entity as _, Object, PREFIX_BUREAU_SIDE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST, PREFIX_SHARED_SIDE,
+    is_stored,
 };
 use super::objects::Objects;
 use super::requests::{REFUSED, Request, RequestKey, RequestWindow};
 use super::store::{Storage, StoreFault};
 use super::stream::Stream;
 use super::streams::Streams;
+use crate::judge::Effects;
 
 /// Why bytes are not a dump of this ledger's state. Nothing changed; restore another dump or replay the log.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -110,7 +112,8 @@ struct Collected {
     objects: Objects,
     requests: RequestWindow,
     contents: BTreeSet<(u32, [u8; 16], u8)>,
-    sides: Vec<(SideName, ExchangeSide)>,
+    shared_sides: Vec<(SideName, SharedSide)>,
+    bureau_sides: Vec<(SideName, BureauSide)>,
     streams: Streams,
     names: Arc<Names>,
 }
@@ -235,7 +238,8 @@ impl Collected {
             objects,
             requests: RequestWindow::new(),
             contents: BTreeSet::new(),
-            sides: Vec::new(),
+            shared_sides: Vec::new(),
+            bureau_sides: Vec::new(),
             streams: Streams::default(),
             names: Arc::default(),
         }
@@ -260,8 +264,11 @@ impl Collected {
                 self.contents.insert((key.submitter.0, key.request_id.0, key.content));
                 self.requests.insert(key, request);
             }
-            PREFIX_EXCHANGE => {
-                self.sides.push((read(key, 1).map_err(layout)?, read(value, 0).map_err(layout)?));
+            PREFIX_SHARED_SIDE => {
+                self.shared_sides.push((read(key, 1).map_err(layout)?, read(value, 0).map_err(layout)?));
+            }
+            PREFIX_BUREAU_SIDE => {
+                self.bureau_sides.push((read(key, 1).map_err(layout)?, read(value, 0).map_err(layout)?));
             }
             prefix if is_stored(prefix) && !self.keeps(prefix) => {}
             prefix => {
@@ -307,20 +314,8 @@ impl Collected {
             return Err(RestoreError::Contradiction("there are more streams than a state holds"));
         }
 
-        self.sides.sort_unstable_by_key(|(_, side)| side.number);
-        let first = self.sides.first().map_or(0, |(_, side)| side.number);
-        // No ledger gets so far, and numbering further sides must not overflow.
-        if first > u64::MAX / 2 {
-            return Err(RestoreError::Contradiction("the exchange sides have impossible numbers"));
-        }
-        let too_many = u64::try_from(self.sides.len()).is_ok_and(|sides| sides > EXCHANGE_SIDES_MAX);
-        let gaps = self.sides.iter().zip(first..).any(|((_, side), number)| side.number != number);
-        if too_many || gaps {
-            return Err(RestoreError::Contradiction("the exchange sides are not one window"));
-        }
-
-        let sides = self.sides.into_iter().map(|(name, side)| SideReport { name, content: side.content });
-        let exchanges = ExchangeWindow::restored(first, sides);
+        let exchanges = ExchangeWindow::restored(self.shared_sides, self.bureau_sides);
+        let exchanges = exchanges.map_err(RestoreError::Contradiction)?;
 
         // Only a spill with a position makes the store usable after a restart.
         if self.objects.base.is_some() {
@@ -329,6 +324,7 @@ impl Collected {
 
         Ok(LedgerState {
             loaded: Loaded::default(),
+            rebuilt: Effects::none(),
             suite: founding.suite,
             head,
             members: Arc::new(members),

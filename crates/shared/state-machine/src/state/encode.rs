@@ -3,14 +3,14 @@
 use std::ops::Range;
 
 use muniment_core::tree::root_of;
-use muniment_core::{Hash, LeafHasher, LedgerId, Suite, Tree};
+use muniment_core::{BureauNumber, Hash, LeafHasher, LedgerId, Suite, Tree};
 
 use super::StateView;
 use super::base::Base;
 use super::cells::{BUCKETS, bucket_of};
-use super::exchanges::{ExchangeSide, SideReport};
+use super::exchanges::{BureauSide, Remembered, SHARED_QUEUE, SharedSide};
 use super::layout::{Layout as _, put_count};
-use super::object::{PREFIX_EXCHANGE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST};
+use super::object::{PREFIX_BUREAU_SIDE, PREFIX_HEAD, PREFIX_MEMBERS, PREFIX_REQUEST, PREFIX_SHARED_SIDE};
 use super::requests::{Request, RequestKey};
 use super::store::StoreFault;
 
@@ -65,7 +65,8 @@ impl Digest {
 #[derive(Clone, Copy)]
 enum Windowed<'a> {
     Request(&'a RequestKey, &'a Request),
-    Exchange(u64, &'a SideReport),
+    /// A side with its queue, and its number in that queue.
+    Exchange(BureauNumber, u64, &'a Remembered),
 }
 
 impl Windowed<'_> {
@@ -75,18 +76,21 @@ impl Windowed<'_> {
                 out.push(PREFIX_REQUEST);
                 key.put(out);
             }
-            Self::Exchange(_, side) => {
-                out.push(PREFIX_EXCHANGE);
+            Self::Exchange(queue, _, side) => {
+                out.push(if *queue == SHARED_QUEUE { PREFIX_SHARED_SIDE } else { PREFIX_BUREAU_SIDE });
                 side.name.put(out);
             }
         }
     }
 
     fn put_value(&self, out: &mut Vec<u8>) {
-        match self {
+        match *self {
             Self::Request(_, request) => request.put(out),
-            Self::Exchange(number, side) => {
-                ExchangeSide { number: *number, content: side.content }.put(out);
+            Self::Exchange(SHARED_QUEUE, number, side) => {
+                SharedSide { number, content: side.content }.put(out)
+            }
+            Self::Exchange(submitter, _, &Remembered { leaf, content, small, .. }) => {
+                BureauSide { submitter, leaf, content, small }.put(out);
             }
         }
     }
@@ -277,7 +281,8 @@ impl StateView {
 
     fn windowed(&self) -> impl Iterator<Item = Windowed<'_>> {
         let requests = self.requests.entries().map(|(key, request)| Windowed::Request(key, request));
-        let exchanges = self.exchanges.entries().map(|(number, side)| Windowed::Exchange(number, side));
+        let exchanges =
+            self.exchanges.entries().map(|(queue, number, side)| Windowed::Exchange(queue, number, side));
         requests.chain(exchanges)
     }
 
@@ -293,7 +298,7 @@ impl StateView {
         let requests = self.requests.entries().map(|(key, request)| number(Windowed::Request(key, request)));
         let mut buckets: Vec<u16> = requests.collect();
         // A side's number is no part of its key.
-        buckets.extend(self.exchanges.buckets(|side| number(Windowed::Exchange(0, side))));
+        buckets.extend(self.exchanges.buckets(|queue, side| number(Windowed::Exchange(queue, 0, side))));
         buckets
     }
 

@@ -1,266 +1,251 @@
-//! The last 2^20 exchange sides, kept to detect an exchange ID that is reused with other content (S03).
+//! The window of 2^20 recent exchange sides. It shows whether a report repeats an earlier one (S03, S04), and has the
+//! small accesses that the state does not store.
 //!
-//! A chunked log keeps them in arrival order, so a view is cheap and the oldest is dropped first. An index,
-//! used only by apply and rebuildable from the log, finds a side by name. Only the log holds full names.
+//! From rules version 6, each bureau has a queue of its own, and a full window drops the oldest side of the longest
+//! queue. So no bureau can push out another's reports. Earlier versions have one queue for all, which is dropped first.
 
-#![expect(clippy::disallowed_types, reason = "a chunk's buckets follow from its sides")]
+mod queue;
 
-use std::collections::VecDeque;
-use std::sync::{Arc, OnceLock};
+use std::collections::BTreeMap;
 
-use hashbrown::HashTable;
+use muniment_core::{BureauNumber, LeafIndex};
 
+use self::queue::{Queue, SideLog};
 use super::layout::layout;
 
 /// The number of sides in the window.
-pub const EXCHANGE_SIDES_MAX: u64 = 1 << 20;
-/// Sides per copy-on-write chunk.
-const CHUNK: u64 = 512;
+pub const EXCHANGE_SIDES_MAX: usize = 1 << 20;
+/// Stands for the queue of the versions before 6. No bureau has this number.
+pub(crate) const SHARED_QUEUE: BureauNumber = BureauNumber(0);
 
 /// Identifies a side: the first 16 bytes of H("muniment/v1/exchange" 00 submitter kind side exchange).
 pub type SideName = [u8; 16];
-
-layout! {
-    /// The stored report of one side of an exchange.
-    pub struct ExchangeSide {
-        /// Its number in the order of arrival, from 0.
-        pub number: u64,
-        /// The first 16 bytes of H("muniment/v1/exchange content" 00 ...) over the report. From rules
-        /// version 4, the last 8 are those of its row's digest instead.
-        pub content: [u8; 16],
-    }
-}
 
 /// A record's report of one side of an exchange.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SideReport {
     /// The side.
     pub name: SideName,
-    /// The digest of the report.
+    /// The first 16 bytes of H("muniment/v1/exchange content" 00 ...) over the report.
     pub content: [u8; 16],
+    /// The first 8 bytes of H("muniment/v1/exchange row" 00 ...), which identifies the log row that it was made from.
+    pub row: [u8; 8],
 }
 
-/// The sides remembered, in order; a clone is a view.
+layout! {
+    /// What an access added to a quota's counter, if the state stores nothing else of it.
+    #[derive(Copy)]
+    pub struct SmallAccess {
+        /// The leaf of the grant.
+        pub grant: LeafIndex,
+        /// Its rows.
+        pub rows: u64,
+        /// Whether the call was neither refused nor failed.
+        pub is_served: bool,
+    }
+}
+
+/// A side in the window.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Remembered {
+    pub(crate) name: SideName,
+    /// The digest of the report's content. From rules version 4, the last 8 bytes are those of its row instead.
+    pub(crate) content: [u8; 16],
+    /// The report's leaf. A dump omits it in the shared queue, so nothing may read it there.
+    pub(crate) leaf: LeafIndex,
+    pub(crate) small: Option<SmallAccess>,
+}
+
+layout! {
+    /// A side of the shared queue, as a dump has it under its name.
+    pub struct SharedSide {
+        /// Its number in the order of arrival, from 0.
+        pub number: u64,
+        /// The digests of its content and its row.
+        pub content: [u8; 16],
+    }
+}
+
+layout! {
+    /// A side of a bureau's queue, as a dump has it under its name.
+    pub struct BureauSide {
+        /// The bureau.
+        pub submitter: BureauNumber,
+        /// The report's leaf.
+        pub leaf: LeafIndex,
+        /// The digests of its content and its row.
+        pub content: [u8; 16],
+        /// Set if the report is a small access that a quota counted.
+        pub small: Option<SmallAccess>,
+    }
+}
+
+/// The window, as apply uses it.
 #[derive(Clone, Debug)]
-pub struct ExchangeLog {
-    /// Number of the oldest side remembered.
-    oldest: u64,
-    /// Number of the first side of the first chunk.
-    first: u64,
-    full: Arc<VecDeque<Arc<Chunk>>>,
-    tail: Arc<Vec<SideReport>>,
+pub(crate) struct ExchangeWindow {
+    queues: BTreeMap<BureauNumber, Queue>,
+    sides: usize,
+    sides_max: usize,
 }
 
-#[derive(Debug)]
-struct Chunk {
-    sides: Vec<SideReport>,
-    /// Their buckets in a dump. A side is in several dumps, and only the first hashes its key.
-    buckets: OnceLock<Box<[u16]>>,
-}
-
-/// An entry of the index. It includes a prefix of the name, so that rehashing a million entries need not read
-/// the log, which is scattered in memory.
-#[derive(Clone, Copy, Debug)]
-struct IndexEntry {
-    /// The side's number modulo 2^32: the window is far smaller.
-    offset: u32,
-    name: u32,
-}
-
-/// The log with its index, as apply uses it.
+/// A view of the window's queues.
 #[derive(Clone, Debug)]
-pub struct ExchangeWindow {
-    log: ExchangeLog,
-    /// By the side's name. Never iterated.
-    index: HashTable<IndexEntry>,
-    sides_max: u64,
-}
+pub(crate) struct ExchangeLog(Vec<(BureauNumber, SideLog)>);
 
 impl ExchangeLog {
-    fn starting_at(number: u64) -> Self {
-        Self { oldest: number, first: number, full: Arc::new(VecDeque::new()), tail: Arc::new(Vec::new()) }
-    }
-
-    fn next(&self) -> u64 {
-        self.first + count(self.full.len()) * CHUNK + count(self.tail.len())
-    }
-
-    /// The sides remembered, ascending by number.
-    pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, &SideReport)> {
-        let sides = self.full.iter().flat_map(|chunk| &chunk.sides).chain(self.tail.iter());
-        (self.first..).zip(sides).skip_while(|(number, _)| *number < self.oldest)
+    /// Each side with its queue, and its number in that queue.
+    pub(super) fn entries(&self) -> impl Iterator<Item = (BureauNumber, u64, &Remembered)> {
+        self.0.iter().flat_map(|(queue, log)| log.entries().map(|(number, side)| (*queue, number, side)))
     }
 
     /// The bucket of each of the [`Self::entries`]. `bucket_of` must be the same function in every call.
-    pub(super) fn buckets(&self, mut bucket_of: impl FnMut(&SideReport) -> u16) -> Vec<u16> {
-        let mut buckets = Vec::new();
-        for chunk in self.full.iter() {
-            let of_chunk = chunk.buckets.get_or_init(|| chunk.sides.iter().map(&mut bucket_of).collect());
-            buckets.extend_from_slice(of_chunk);
-        }
-        buckets.extend(self.tail.iter().map(bucket_of));
-
-        let evicted = usize::try_from(self.oldest - self.first).expect("less than a chunk");
-        buckets.drain(..evicted);
-        buckets
-    }
-
-    fn get(&self, number: u64) -> Option<&SideReport> {
-        let offset = number.checked_sub(self.first)?;
-        let chunk = usize::try_from(offset / CHUNK).ok()?;
-        let position = usize::try_from(offset % CHUNK).ok()?;
-        match self.full.get(chunk) {
-            Some(chunk) => chunk.sides.get(position),
-            None if chunk == self.full.len() => self.tail.get(position),
-            None => None,
-        }
-    }
-
-    /// The side whose number is congruent to `offset` modulo 2^32.
-    fn side_at(&self, offset: u32) -> &SideReport {
-        let base = self.oldest & !u64::from(u32::MAX) | u64::from(offset);
-        let number = if base < self.oldest { base + (1 << 32) } else { base };
-        self.get(number).expect("the look-up follows from the log")
-    }
-
-    fn push(&mut self, side: SideReport) {
-        let tail = Arc::make_mut(&mut self.tail);
-        tail.push(side);
-        if count(tail.len()) == CHUNK {
-            let mut sides = std::mem::take(tail);
-            sides.shrink_to_fit();
-            Arc::make_mut(&mut self.full).push_back(Arc::new(Chunk { sides, buckets: OnceLock::new() }));
-        }
-    }
-
-    fn pop(&mut self) -> Option<SideName> {
-        let name = self.get(self.oldest)?.name;
-        self.oldest += 1;
-        if self.oldest - self.first == CHUNK {
-            Arc::make_mut(&mut self.full).pop_front();
-            self.first = self.oldest;
-        }
-        Some(name)
+    pub(super) fn buckets(&self, mut bucket_of: impl FnMut(BureauNumber, &Remembered) -> u16) -> Vec<u16> {
+        self.0.iter().flat_map(|(queue, log)| log.buckets(|side| bucket_of(*queue, side))).collect()
     }
 }
 
 impl ExchangeWindow {
-    #[must_use]
-    pub(crate) fn new() -> Self {
-        Self::starting_at(0)
+    pub(crate) const fn new() -> Self {
+        Self { queues: BTreeMap::new(), sides: 0, sides_max: EXCHANGE_SIDES_MAX }
     }
 
-    /// A window of these sides, numbered from `first`. Their names must be distinct.
-    pub(crate) fn restored(first: u64, sides: impl ExactSizeIterator<Item = SideReport>) -> Self {
-        let mut window = Self { index: HashTable::with_capacity(sides.len()), ..Self::starting_at(first) };
-        sides.for_each(|side| window.insert(side));
-        window
+    /// The window that has the sides of a dump, or else why they are no window.
+    pub(super) fn restored(
+        mut shared: Vec<(SideName, SharedSide)>,
+        mut own: Vec<(SideName, BureauSide)>,
+    ) -> Result<Self, &'static str> {
+        const NOT_ONE_WINDOW: &str = "the exchange sides are not one window";
+
+        shared.sort_unstable_by_key(|(_, side)| side.number);
+        own.sort_unstable_by_key(|(_, side)| side.leaf);
+
+        let first = shared.first().map_or(0, |(_, side)| side.number);
+        // No ledger gets so far, and numbering further sides must not overflow.
+        if first > u64::MAX / 2 {
+            return Err("the exchange sides have impossible numbers");
+        }
+
+        let are_too_many = shared.len() + own.len() > EXCHANGE_SIDES_MAX;
+        let has_gap = shared.iter().zip(first..).any(|((_, side), number)| side.number != number);
+        let repeats_leaf = own.array_windows().any(|[(_, side), (_, next)]| side.leaf == next.leaf);
+        if are_too_many || has_gap || repeats_leaf {
+            return Err(NOT_ONE_WINDOW);
+        }
+
+        let mut window = Self::new();
+        window.queues.insert(SHARED_QUEUE, Queue::starting_at(first));
+        for (name, SharedSide { content, .. }) in shared {
+            window.insert(SHARED_QUEUE, Remembered { name, content, leaf: LeafIndex(0), small: None });
+        }
+
+        for (name, BureauSide { submitter, leaf, content, small }) in own {
+            if submitter == SHARED_QUEUE || window.get(submitter, &name).is_some() {
+                return Err(NOT_ONE_WINDOW);
+            }
+            window.insert(submitter, Remembered { name, content, leaf, small });
+        }
+        Ok(window)
     }
 
-    fn starting_at(number: u64) -> Self {
-        let log = ExchangeLog::starting_at(number);
-        Self { log, index: HashTable::new(), sides_max: EXCHANGE_SIDES_MAX }
-    }
-
-    #[must_use]
     pub(crate) fn log(&self) -> ExchangeLog {
-        self.log.clone()
+        ExchangeLog(self.queues.iter().map(|(bureau, queue)| (*bureau, queue.log.clone())).collect())
     }
 
-    /// Loads what [`content`](Self::content) and [`insert`](Self::insert) will read into the CPU cache.
+    /// The first report of a bureau's side, if it is in the window.
+    pub(crate) fn get(&self, submitter: BureauNumber, name: &SideName) -> Option<&Remembered> {
+        self.queues_of(submitter).find_map(|queue| queue.get(name))
+    }
+
+    /// Loads what [`get`](Self::get) and [`insert`](Self::insert) will read into the CPU cache.
     ///
     /// The index is larger than the cache, and is accessed at random. Between other work, each access would
     /// wait for memory separately. Consecutive accesses overlap their waits.
-    pub(crate) fn prefetch<'a>(&self, sides: impl Iterator<Item = &'a SideReport>) {
-        let is_full = count(self.index.len()) >= self.sides_max;
-        for (side, number) in sides.zip(self.log.oldest..) {
-            self.touch(&side.name);
-            // Each new side evicts the oldest.
-            if is_full && let Some(oldest) = self.log.get(number) {
-                self.touch(&oldest.name);
-            }
+    pub(crate) fn prefetch<'a>(
+        &self,
+        submitter: BureauNumber,
+        sides: impl Iterator<Item = &'a SideReport> + Clone,
+    ) {
+        for queue in self.queues_of(submitter) {
+            sides.clone().for_each(|side| queue.touch(&side.name));
+        }
+
+        let dropped = (self.sides + sides.count()).saturating_sub(self.sides_max);
+        if let Some(bureau) = self.next_to_shorten() {
+            self.queues[&bureau].touch_oldest(dropped);
         }
     }
 
-    fn touch(&self, name: &SideName) {
-        let prefix = prefix_of(name);
-        std::hint::black_box(self.index.find(hash(prefix), |entry| entry.name == prefix));
-    }
+    /// Adds a side that is not in the window to a queue, and drops one if there are too many.
+    pub(crate) fn insert(&mut self, queue: BureauNumber, side: Remembered) {
+        assert!(self.get(queue, &side.name).is_none(), "a side is noted once");
+        self.queues.entry(queue).or_insert_with(|| Queue::starting_at(0)).push(side);
 
-    /// The content first reported for a side, if it is in the window.
-    #[must_use]
-    pub fn content(&self, name: &SideName) -> Option<[u8; 16]> {
-        let prefix = prefix_of(name);
-        let is_side =
-            |entry: &IndexEntry| entry.name == prefix && self.log.side_at(entry.offset).name == *name;
-        let entry = self.index.find(hash(prefix), is_side)?;
-        Some(self.log.side_at(entry.offset).content)
-    }
-
-    /// Adds a side that is not in the window, and evicts the oldest if there are too many.
-    pub(crate) fn insert(&mut self, side: SideReport) {
-        assert!(self.content(&side.name).is_none(), "a side is noted once");
-        let Self { log, index, .. } = self;
-        let entry = IndexEntry { offset: offset_of(log.next()), name: prefix_of(&side.name) };
-        log.push(side);
-        index.insert_unique(hash(entry.name), entry, |entry| hash(entry.name));
-        if count(index.len()) > self.sides_max {
-            let oldest = offset_of(log.oldest);
-            let name = log.pop().expect("the window is not empty");
-            let found = index.find_entry(hash(prefix_of(&name)), |entry| entry.offset == oldest);
-            found.expect("the look-up follows from the log").remove();
+        if self.sides < self.sides_max {
+            self.sides += 1;
+            return;
         }
+
+        let shortened = self.next_to_shorten().and_then(|bureau| self.queues.get_mut(&bureau));
+        shortened.expect("the window is full").drop_oldest();
     }
-}
 
-fn offset_of(number: u64) -> u32 {
-    u32::try_from(number & u64::from(u32::MAX)).expect("masked to 32 bits")
-}
+    /// The queues that can have a bureau's sides.
+    fn queues_of(&self, submitter: BureauNumber) -> impl Iterator<Item = &Queue> {
+        [submitter, SHARED_QUEUE].into_iter().filter_map(|bureau| self.queues.get(&bureau))
+    }
 
-/// The first 32 bits of a name. A name is a digest, so they are uniformly distributed.
-fn prefix_of(name: &SideName) -> u32 {
-    u32::from_be_bytes(std::array::from_fn(|at| name[at]))
-}
+    /// The shared queue unless it is empty, or else the longest. Among equals, the highest bureau number.
+    fn next_to_shorten(&self) -> Option<BureauNumber> {
+        let used = self.queues.iter().filter(|(_, queue)| queue.len() > 0);
+        let next = used.max_by_key(|(bureau, queue)| (**bureau == SHARED_QUEUE, queue.len()));
 
-/// The table picks a bucket by up to 21 low bits, and distinguishes neighbours by the highest seven.
-fn hash(prefix: u32) -> u64 {
-    u64::from(prefix) << 32 | u64::from(prefix)
-}
-
-fn count(length: usize) -> u64 {
-    u64::try_from(length).expect("usize is at most 64 bits")
+        next.map(|(bureau, _)| *bureau)
+    }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::ops::Range;
+
+    use super::queue::CHUNK;
     use super::*;
 
-    fn side(number: u64) -> SideReport {
+    const HONEST: BureauNumber = BureauNumber(1);
+    const RIVAL: BureauNumber = BureauNumber(2);
+
+    fn side(number: u64) -> Remembered {
         let mut name = [0; 16];
         name[..8].copy_from_slice(&number.to_be_bytes());
-        SideReport { name, content: name }
+        Remembered { name, content: name, leaf: LeafIndex(number), small: None }
+    }
+
+    fn window(sides_max: u64) -> ExchangeWindow {
+        ExchangeWindow { sides_max: usize::try_from(sides_max).unwrap(), ..ExchangeWindow::new() }
+    }
+
+    fn remembered(window: &ExchangeWindow, submitter: BureauNumber, numbers: Range<u64>) -> Vec<u64> {
+        numbers.filter(|number| window.get(submitter, &side(*number).name).is_some()).collect()
     }
 
     fn check(first: u64, sides_max: u64) {
-        let mut window = ExchangeWindow { sides_max, ..ExchangeWindow::starting_at(first) };
+        let mut window = window(sides_max);
+        window.queues.insert(SHARED_QUEUE, Queue::starting_at(first));
+
         let mut views = Vec::new();
-        let total = 3 * CHUNK + 7;
-        for number in first..first + total {
-            window.insert(side(number));
+        let end = first + 3 * CHUNK + 7;
+        for number in first..end {
+            window.insert(SHARED_QUEUE, side(number));
             views.push(window.log());
         }
-        let oldest = first + total - sides_max;
-        for number in first..first + total {
-            let expected = (number >= oldest).then_some(side(number).content);
-            assert_eq!(window.content(&side(number).name), expected, "{number}");
-        }
+        assert_eq!(remembered(&window, HONEST, first..end), Vec::from_iter(end - sides_max..end));
+
         for (inserted, view) in (1..).zip(views) {
             let from = (first + inserted).saturating_sub(sides_max).max(first);
-            let numbers: Vec<u64> = view.entries().map(|(number, _)| number).collect();
+            let numbers: Vec<u64> = view.entries().map(|(_, number, _)| number).collect();
             assert_eq!(numbers, (from..first + inserted).collect::<Vec<_>>(), "after {inserted}");
 
-            let bucket_of = |side: &SideReport| u16::from_be_bytes([side.name[6], side.name[7]]);
-            let buckets: Vec<u16> = view.entries().map(|(_, side)| bucket_of(side)).collect();
+            let bucket_of = |_, side: &Remembered| u16::from_be_bytes([side.name[6], side.name[7]]);
+            let buckets: Vec<u16> = view.entries().map(|(queue, _, side)| bucket_of(queue, side)).collect();
             assert_eq!(view.buckets(bucket_of), buckets, "after {inserted}");
         }
     }
@@ -274,5 +259,26 @@ mod tests {
     #[test]
     fn numbers_above_32_bits_are_found() {
         check(u64::from(u32::MAX) - 700, CHUNK + 3);
+    }
+
+    #[test]
+    fn a_flood_pushes_out_the_shared_queue_and_then_only_its_own_sides() {
+        let mut window = window(100);
+        (0..30).for_each(|number| window.insert(SHARED_QUEUE, side(number)));
+        (30..70).for_each(|number| window.insert(HONEST, side(number)));
+        (70..2_000).for_each(|number| window.insert(RIVAL, side(number)));
+
+        assert_eq!(remembered(&window, HONEST, 0..2_000), Vec::from_iter(30..70));
+        assert_eq!(remembered(&window, RIVAL, 0..2_000), Vec::from_iter(1_940..2_000));
+    }
+
+    #[test]
+    fn two_busy_bureaus_get_half_of_the_window_each() {
+        let mut window = window(100);
+        (0..1_000).for_each(|number| window.insert(RIVAL, side(number)));
+        (1_000..2_000).for_each(|number| window.insert(HONEST, side(number)));
+
+        assert_eq!(remembered(&window, RIVAL, 0..2_000), Vec::from_iter(950..1_000));
+        assert_eq!(remembered(&window, HONEST, 0..2_000), Vec::from_iter(1_950..2_000));
     }
 }

@@ -32,7 +32,7 @@ impl Loaded {
         loop {
             let link = slot.get_or_init(|| {
                 let object = load().unwrap_or_else(|fault| {
-                    self.fault.get_or_init(|| fault);
+                    self.fail(fault);
                     None
                 });
                 Box::new(Link { key: key.into(), object, next: OnceLock::new() })
@@ -43,6 +43,10 @@ impl Loaded {
             }
             slot = &link.next;
         }
+    }
+
+    pub(super) fn fail(&self, fault: StoreFault) {
+        self.fault.get_or_init(|| fault);
     }
 
     pub(super) fn check(&self) -> Result<(), StoreFault> {

@@ -5,8 +5,8 @@ use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 
 use super::changes::Changes;
 use super::counted::{
-    CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows, FirstReport, QuotaRows,
-    UncountedReport,
+    CorrectedExchange, CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows, FirstReport,
+    QuotaRows, SmallAccesses, UncountedReport,
 };
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
@@ -122,7 +122,8 @@ const APPROVAL_LIFETIME_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 pub(crate) const PREFIX_HEAD: u8 = 0x01;
 pub(crate) const PREFIX_MEMBERS: u8 = 0x02;
 pub(crate) const PREFIX_REQUEST: u8 = 0x40;
-pub(crate) const PREFIX_EXCHANGE: u8 = 0x41;
+pub(crate) const PREFIX_SHARED_SIDE: u8 = 0x41;
+pub(crate) const PREFIX_BUREAU_SIDE: u8 = 0x42;
 
 entities! {
     /// By number.
@@ -199,6 +200,10 @@ entities! {
     0x26 resident ChangesStart(ChangesStart): (),
     /// By leaf of the case.
     0x27 stored CaseSides(CaseSides): LeafIndex,
+    /// By leaf of the grant.
+    0x28 stored SmallAccesses(SmallAccesses): LeafIndex,
+    /// By submitter and leaf of the report.
+    0x29 stored CorrectedExchange(CorrectedExchange): (BureauNumber, LeafIndex),
 }
 
 /// Declares a type of object over a shared layout.
@@ -297,7 +302,7 @@ mod tests {
     use crate::state::entities::{
         ApplicationState, AuthorisationVersion, CatalogueVersion, Head, Suspension,
     };
-    use crate::state::exchanges::ExchangeSide;
+    use crate::state::exchanges::{BureauSide, SharedSide, SmallAccess};
     use crate::state::history::Conditions;
     use crate::state::licence_terms::LicenceTerm;
     use crate::state::period::Period;
@@ -464,7 +469,11 @@ mod tests {
         check(&Stream { next: 2, floor: 1, gaps, contents: [content].into(), used_at: UnixMillis(3) });
         check(&RequestKey { submitter: BureauNumber(1), request_id: RequestId([2; 16]), content: 1 });
         check(&Request { first_leaf: LeafIndex(1), count: 2, digest: [3; 16], absent: vec![1] });
-        check(&ExchangeSide { number: 1, content: [2; 16] });
+        check(&SharedSide { number: 1, content: [2; 16] });
+        let small = Some(SmallAccess { grant: LeafIndex(4), rows: 5, is_served: true });
+        check(&BureauSide { submitter: BureauNumber(1), leaf: LeafIndex(2), content: [3; 16], small });
+        check(&SmallAccesses { has_delivery: true, first: vec![(BureauNumber(1), LeafIndex(2))] });
+        check(&CorrectedExchange { exchange: text("a") });
         let side = CountedSide { grant: LeafIndex(1), is_consumer: true, exchange: [2; 16] };
         let report = CountedReport { side, is_delivery: false, rows: 4, is_moved: true, is_served: true };
         check(&report);

@@ -14,7 +14,7 @@ pub(super) fn find_sides(suite: Suite, records: &mut [VerifiedRecord], inputs: &
     });
     let reporting: Vec<_> = reporting.collect();
     let hashes = suite.hash_each(inputs);
-    for (side, [name, content]) in reporting.into_iter().zip(hashes.as_chunks().0) {
-        *side = Some(side_of(name, content));
+    for (side, hashes) in reporting.into_iter().zip(hashes.as_chunks().0) {
+        *side = Some(side_of(hashes));
     }
 }

@@ -156,7 +156,7 @@ fn derived(guide: &Scene, signers: u8) -> Vec<u8> {
 
 fn apply(ledger: &mut Ledger, log_index: u64, entry: &bytes::Bytes) -> muniment_state_machine::Applied {
     let at = EntryPosition { log_index: LogIndex(log_index), raft_term: RaftTerm(1) };
-    ledger.apply(at, &verify_batch(&ledger.context(), entry.clone())).unwrap()
+    ledger.apply(at, &verify_batch(&ledger.context(), entry.clone()), no_original).unwrap()
 }
 
 fn dump(founding: &Founding, view: &StateView) -> Vec<u8> {

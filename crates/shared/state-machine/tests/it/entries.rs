@@ -239,7 +239,10 @@ fn parts_may_be_verified_in_any_order() {
     let batch = decoded.into_verified(verified);
     let at = EntryPosition { log_index: LogIndex(1), raft_term: RaftTerm(1) };
     let mut twin = scene.ledger.clone();
-    assert_eq!(twin.apply(at, &batch), scene.ledger.apply(at, &verify_batch(&context, bytes)));
+    assert_eq!(
+        twin.apply(at, &batch, no_original),
+        scene.ledger.apply(at, &verify_batch(&context, bytes), no_original)
+    );
 }
 
 /// Rules version 1, but it panics on one exchange.
@@ -369,7 +372,7 @@ fn a_member_that_knows_a_signature_reaches_the_same_result_on_every_altered_entr
     let whole = encode_batch(&scene.header(), &[part]);
     let apply = |context: &VerifyContext, bytes: &[u8]| {
         let at = EntryPosition { log_index: LogIndex(1), raft_term: RaftTerm(1) };
-        scene.ledger.clone().apply(at, &verify_batch(context, bytes.to_vec().into())).unwrap()
+        scene.ledger.clone().apply(at, &verify_batch(context, bytes.to_vec().into()), no_original).unwrap()
     };
     let knowing = scene.ledger.context();
     assert_eq!(outcomes(&apply(&knowing, &whole)), ["leaf A01"]);

@@ -14,8 +14,9 @@ use muniment_core::{
     Blind, BureauNumber, Judged, Kind, LeafIndex, LogIndex, NodeId, RaftTerm, RequestId, RulesVersion, Suite,
     TreeSize, UnixMillis, Verdict, possession, record,
 };
+use muniment_state_machine::judge::Original;
 use muniment_state_machine::replay::{Replay, Submitted};
-use muniment_state_machine::{Applied, EntryPosition, Ledger, Outcome, PartOutcome, verify_batch};
+use muniment_state_machine::{Applied, EntryPosition, Halt, Ledger, Outcome, PartOutcome, verify_batch};
 
 pub(crate) const ORIGIN: &str = "example.org/ledger";
 /// 2024-03-01T00:00:00Z: the time of a scene's first entry.
@@ -42,6 +43,13 @@ pub(crate) struct Scene {
     pub(crate) now: u64,
     pub(crate) log_index: u64,
     ids: u64,
+    /// The leaves so far, as corrections read them.
+    originals: Vec<Option<Original>>,
+}
+
+/// Reads the earlier records of entries that have no corrections.
+pub(crate) fn no_original(leaf: LeafIndex) -> Result<Option<Original>, Halt> {
+    panic!("leaf {leaf} is read")
 }
 
 pub(crate) fn restored_from(
@@ -121,6 +129,7 @@ impl Scene {
             now: START,
             log_index: 0,
             ids: 0,
+            originals: Vec::new(),
         }
     }
 
@@ -265,17 +274,27 @@ impl Scene {
         let at = EntryPosition { log_index: LogIndex(self.log_index), raft_term: RaftTerm(1) };
         let batch = verify_batch(&self.ledger.context(), bytes.into());
         let epoch = self.ledger.state().members().epoch;
-        let applied = self.ledger.apply(at, &batch).unwrap();
+        let applied =
+            self.ledger.apply::<Halt>(at, &batch, |leaf| Ok(original(&self.originals, leaf))).unwrap();
         // The replay has no handovers, so it can detect the next epoch's start only by a later time.
         self.now += u64::from(self.ledger.state().members().epoch != epoch);
         applied.leaves.iter().for_each(check_judged);
         for leaf in &applied.leaves {
             let (record, bytes, digest) =
                 (record::decode(&leaf.record, None).ok(), &leaf.record, &leaf.record_digest);
-            let submitted = record.as_ref().map(|record| Submitted { record, bytes, digest });
+            let needed = self.replay.as_ref().zip(record.as_ref());
+            let needed = needed.and_then(|(replay, record)| replay.needed_original(&leaf.stub, record));
+            let original = needed.and_then(|leaf| original(&self.originals, leaf));
+            let submitted = record.as_ref().map(|record| Submitted {
+                record,
+                bytes,
+                digest,
+                original: original.as_ref(),
+            });
             let replayed =
                 self.replay.as_mut().map_or(Ok(()), |replay| replay.leaf(&leaf.stub, submitted).unwrap());
             assert_eq!(replayed, Ok(()), "{record:?}");
+            self.originals.push(record.map(|record| Original { stub: leaf.stub, record }));
         }
         applied
     }
@@ -294,6 +313,10 @@ impl Scene {
             .dump_memory(&self.founding.ledger_id(), &mut |bytes| dump.extend_from_slice(bytes));
         dump
     }
+}
+
+fn original(originals: &[Option<Original>], leaf: LeafIndex) -> Option<Original> {
+    originals[usize::try_from(leaf.0).unwrap()].clone()
 }
 
 /// Checks that all raised flags are reported as judged, and that a withheld record reports no more as judged.

@@ -310,7 +310,7 @@ fn rules_are_raised_one_by_one_when_every_member_knows_them() {
     let batch =
         verify_batch(&scene.ledger.context(), encode_batch(&scene.header(), &[] as &[Vec<u8>]).into());
     let log_index = LogIndex(scene.log_index + 1);
-    let halted = scene.ledger.apply(EntryPosition { log_index, raft_term: RaftTerm(1) }, &batch);
+    let halted = scene.ledger.apply(EntryPosition { log_index, raft_term: RaftTerm(1) }, &batch, no_original);
     assert_eq!(halted, Err(Halt::UnknownRules { log_index, needed, known }));
 }
 

@@ -24,5 +24,6 @@ mod oversight;
 mod parties;
 mod quotas;
 mod restore;
+mod small_accesses;
 mod sole_reports;
 mod stored;

@@ -23,7 +23,7 @@ fn scene(rules: u8) -> Scene {
     Scene::of(founding)
 }
 
-fn list(bureau: u32, version: u32, codes: &[&str]) -> v1::VocabularyAdopted {
+pub(crate) fn list(bureau: u32, version: u32, codes: &[&str]) -> v1::VocabularyAdopted {
     let words = codes.iter().map(|code| v1::Word { code: (*code).to_owned(), label: String::new() });
     v1::VocabularyAdopted { name: format!("parties/{bureau}"), version, words: words.collect() }
 }

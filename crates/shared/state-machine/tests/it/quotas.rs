@@ -9,17 +9,17 @@ use muniment_state_machine::{Outcome, check_access};
 use crate::fixture::*;
 use crate::restore::without_exchange_sides;
 
-const GRANTOR: &str = "bureau:hefei";
-const GRANTEE: &str = "bureau:bozhou";
+pub(crate) const GRANTOR: &str = "bureau:hefei";
+pub(crate) const GRANTEE: &str = "bureau:bozhou";
 
 /// Hefei's grant to Bozhou.
-struct Quota {
-    scene: Scene,
-    grant: LeafIndex,
+pub(crate) struct Quota {
+    pub(crate) scene: Scene,
+    pub(crate) grant: LeafIndex,
 }
 
 impl Quota {
-    fn new(rules: u8, quota_rows: u64, processor: &str) -> Self {
+    pub(crate) fn new(rules: u8, quota_rows: u64, processor: &str) -> Self {
         let mut scene = Scene::of(Founding { rules: RulesVersion(rules), ..founding(Suite::Blake3) });
         scene.append(HEFEI, v1::CataloguePublished { provider: GRANTOR.to_owned(), ..published(DATA_SET) });
         let [grantor, grantee, processor] = [GRANTOR, GRANTEE, processor].map(str::to_owned);
@@ -28,12 +28,12 @@ impl Quota {
         Self { grant: scene.append(HEFEI, terms), scene }
     }
 
-    fn access(&self, side: Side, id: &str, rows: u64) -> v1::AccessExecuted {
+    pub(crate) fn access(&self, side: Side, id: &str, rows: u64) -> v1::AccessExecuted {
         let [provider, consumer] = [GRANTOR, GRANTEE].map(str::to_owned);
         v1::AccessExecuted { side: side.into(), provider, consumer, rows, ..access(id, Some(self.grant)) }
     }
 
-    fn delivery(&self, id: &str, rows: u64) -> v1::DataDelivered {
+    pub(crate) fn delivery(&self, id: &str, rows: u64) -> v1::DataDelivered {
         let [exchange, provider, consumer, data_set] = [id, GRANTOR, GRANTEE, DATA_SET].map(str::to_owned);
         v1::DataDelivered {
             exchange,
@@ -47,12 +47,12 @@ impl Quota {
     }
 
     /// The record's leaf and flags.
-    fn add(&mut self, bureau: u32, body: impl Into<BodyOf>) -> (LeafIndex, String) {
+    pub(crate) fn add(&mut self, bureau: u32, body: impl Into<BodyOf>) -> (LeafIndex, String) {
         let Outcome::Appended { leaf, verdict, .. } = self.scene.outcome(bureau, body) else { panic!() };
         (leaf, verdict.to_string())
     }
 
-    fn correct(&mut self, bureau: u32, target: LeafIndex, field: &str, value: &str) -> LeafIndex {
+    pub(crate) fn correct(&mut self, bureau: u32, target: LeafIndex, field: &str, value: &str) -> LeafIndex {
         let (field, value) = (field.to_owned(), value.to_owned());
         self.add(
             bureau,
@@ -61,7 +61,7 @@ impl Quota {
         .0
     }
 
-    fn amend(&mut self, quota_rows: u64, effective_ms: u64) {
+    pub(crate) fn amend(&mut self, quota_rows: u64, effective_ms: u64) {
         let [grantor, grantee] = [GRANTOR, GRANTEE].map(str::to_owned);
         let terms =
             Some(v1::AuthorisationGranted { grantor, grantee, quota_rows, ..grant(&[DATA_SET], 0, 0) });
@@ -72,7 +72,7 @@ impl Quota {
         );
     }
 
-    fn flood(&mut self, bureau: u32, side: Side, count: u64) {
+    pub(crate) fn flood(&mut self, bureau: u32, side: Side, count: u64) {
         let report =
             |at| self.scene.record(bureau, self.access(side, &format!("f{at}-{}", self.scene.log_index), 2));
         let records: Vec<_> = (0..count).map(report).collect();
@@ -80,13 +80,13 @@ impl Quota {
     }
 
     /// The provider's and the consumer's counter.
-    fn used(&self) -> [u64; 2] {
+    pub(crate) fn used(&self) -> [u64; 2] {
         let used = self.scene.ledger.view().read(|state| state.rows_used(self.grant)).unwrap();
         [used.by_provider, used.by_consumer]
     }
 
     /// What the provider's gateway is told.
-    fn check(&self, rows: u64) -> String {
+    pub(crate) fn check(&self, rows: u64) -> String {
         let record = self.scene.record(HEFEI, self.access(Side::Provider, "next", rows));
         let (body, now) = (record.body.as_ref().unwrap(), UnixMillis(self.scene.now));
         let view = self.scene.ledger.view();
@@ -97,24 +97,25 @@ impl Quota {
             .to_string()
     }
 
-    fn adopt_version_4(&mut self) {
+    pub(crate) fn adopt_version(&mut self, rules: u32) {
         self.scene.now += 1_000;
         for bureau in [HEFEI, BOZHOU, WUHU] {
-            let known = v1::MemberCapabilities { node_id: bureau.into(), rules_max: 4, build: String::new() };
+            let known =
+                v1::MemberCapabilities { node_id: bureau.into(), rules_max: rules, build: String::new() };
             self.scene.append(bureau, known);
         }
-        self.scene.agree(v1::RuleSetAdopted { rules: 4 });
+        self.scene.agree(v1::RuleSetAdopted { rules });
         self.scene.now += 1_000;
         self.restart();
     }
 
-    fn forget_window(&mut self) {
+    pub(crate) fn forget_window(&mut self) {
         let dump = without_exchange_sides(&self.scene.dump());
         self.scene.ledger = restored_from(&self.scene.founding, &dump).unwrap();
         self.scene.replay = None;
     }
 
-    fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.scene.ledger = restored_from(&self.scene.founding, &self.scene.dump()).unwrap();
     }
 }
@@ -460,7 +461,7 @@ fn rows_that_version_3_overcounted_flag_nobody_after_the_upgrade() {
     let (leaf, _) = quota.add(HEFEI, mistyped);
     quota.correct(HEFEI, leaf, "rows", "4");
     quota.add(HEFEI, quota.delivery("a", 4));
-    quota.adopt_version_4();
+    quota.adopt_version(4);
     quota.forget_window();
     let Outcome::Appended { verdict, .. } = quota.scene.submit(HEFEI, &[retry]).remove(0) else { panic!() };
     assert_eq!(verdict.to_string(), "");
@@ -473,7 +474,7 @@ fn an_upgrade_reopens_no_quota_at_the_gateways() {
     let mut quota = Quota::new(3, 100, "");
     quota.add(HEFEI, quota.access(Side::Provider, "a", 60));
     let late = quota.scene.record(HEFEI, quota.access(Side::Provider, "b", 10));
-    quota.adopt_version_4();
+    quota.adopt_version(4);
     quota.scene.submit(HEFEI, &[late]);
     quota.add(HEFEI, quota.access(Side::Provider, "c", 20));
     assert_eq!(quota.used(), [90, 0]);

@@ -11,6 +11,7 @@ type Object = (Vec<u8>, Vec<u8>);
 /// Bytes before the first bucket: title and ledger id.
 const HEADER: usize = 18 + 32;
 const SIDE: u8 = 0x41;
+const BUREAU_SIDE: u8 = 0x42;
 
 /// The objects of a dump, bucket by bucket.
 fn buckets(dump: &[u8]) -> Vec<Vec<Object>> {
@@ -56,8 +57,13 @@ fn joined(header: &[u8], buckets: &[Vec<Object>]) -> Vec<u8> {
 /// A dump whose window has lost its exchange sides, as after 2^20 further reports.
 pub(crate) fn without_exchange_sides(dump: &[u8]) -> Vec<u8> {
     let mut buckets = buckets(dump);
-    buckets.iter_mut().for_each(|objects| objects.retain(|(key, _)| key[0] != SIDE));
+    buckets.iter_mut().for_each(|objects| objects.retain(|(key, _)| ![SIDE, BUREAU_SIDE].contains(&key[0])));
     joined(&dump[..HEADER], &buckets)
+}
+
+/// The keys of a dump's objects, without the windows.
+pub(crate) fn stored_keys(dump: &[u8]) -> Vec<Vec<u8>> {
+    buckets(dump).into_iter().flatten().map(|(key, _)| key).filter(|key| key[0] < 0x40).collect()
 }
 
 /// The bucket and position of each object with a key prefix.

@@ -55,7 +55,7 @@ impl Log {
 
 fn apply(ledger: &mut Ledger, index: u64, bytes: &[u8]) -> Result<Applied, Halt> {
     let at = EntryPosition { log_index: LogIndex(index), raft_term: RaftTerm(1) };
-    ledger.apply(at, &verify_batch(&ledger.context(), bytes.to_vec().into()))
+    ledger.apply(at, &verify_batch(&ledger.context(), bytes.to_vec().into()), no_original)
 }
 
 fn number(licence: u32) -> String {
@@ -142,7 +142,12 @@ fn an_audit_whose_read_fails_reports_no_deviation() {
         let mut replay = Replay::new(&log.scene.founding.clone().into()).with_storage(store.spilling_at(300));
         log.entries.iter().flat_map(|(_, applied)| &applied.leaves).try_for_each(|leaf| {
             let record = muniment_core::record::decode(&leaf.record, None).unwrap();
-            let submitted = Submitted { record: &record, bytes: &leaf.record, digest: &leaf.record_digest };
+            let submitted = Submitted {
+                record: &record,
+                bytes: &leaf.record,
+                digest: &leaf.record_digest,
+                original: None,
+            };
             replay.leaf(&leaf.stub, Some(submitted)).map(|judged| assert_eq!(judged, Ok(())))
         })
     };
@@ -178,9 +183,9 @@ fn the_objects_that_a_batch_names_are_all_prefetched() {
     let accesses = [BodyOf::from(access("a", Some(LeafIndex(1))))];
     let expected = log.submit(BOZHOU, (0..100).map(|licence| use_of(licence).into()).chain(accesses)).clone();
     assert_eq!(apply(&mut ledger, 4, &log.entries[3].0), Ok(expected));
-    // Each licence with its history, the grant with its rows, and the data set. Only the signer's key is
-    // late.
-    assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [203, 204]);
+    // Each licence without its terms, the grant with its three objects for counting, and the data set. Only the
+    // signer's key is late.
+    assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [105, 106]);
 }
 
 #[test]
@@ -214,22 +219,22 @@ fn the_last_view_of_an_outgrown_list_of_changes_leaves_freeing_it_to_the_store()
 }
 
 #[test]
-fn the_earlier_reports_of_a_batch_s_exchanges_are_prefetched() {
+fn small_accesses_read_no_object_of_their_own() {
     let (mut log, store) = (Log::new(), MemoryStore::default());
     log.submit(HEFEI, [published(DATA_SET)]);
-    log.submit(HEFEI, [v1::AuthorisationGranted { quota_rows: 100, ..grant(&[DATA_SET], 0, 0) }]);
+    log.submit(HEFEI, [v1::AuthorisationGranted { quota_rows: 1 << 20, ..grant(&[DATA_SET], 0, 0) }]);
     let (mut ledger, _) = log.follow(&store, u64::MAX);
     ledger.begin_spill(LogIndex(2)).unwrap().unwrap().run();
     assert_eq!(ledger.poll_store(), Ok(true));
-    let accesses = [("a", Some(LeafIndex(1))), ("b", None)].map(|(id, cited)| v1::AccessExecuted {
+
+    let accesses = (0..100).map(|id| v1::AccessExecuted {
         side: v1::Side::Provider.into(),
-        rows: 1,
-        ..access(id, cited)
+        ..access(&format!("e{id}"), Some(LeafIndex(1)))
     });
     let expected = log.submit(HEFEI, accesses).clone();
     assert_eq!(apply(&mut ledger, 3, &log.entries[2].0), Ok(expected));
-    // The grant with its two counters, the data set, both contents, and the exchange under the quota.
-    assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [7, 8]);
+    // The grant with its three objects for counting, the data set, and the signer's key.
+    assert_eq!([&store.0.prefetched, &store.0.reads].map(|count| count.load(Relaxed)), [5, 6]);
 }
 
 #[test]

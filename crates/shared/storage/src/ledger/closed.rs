@@ -71,5 +71,5 @@ fn open_notes_only(
     let shared = Shared::new(files, identity.ledger_id, empty, snapshots, (notes, repairs));
     let shared = Arc::new(shared);
     let checkpoints = Checkpoints::new(Arc::clone(&shared));
-    Ok((View { shared, suite }, checkpoints, current.point))
+    Ok((View { shared, suite, appended: None }, checkpoints, current.point))
 }

@@ -103,7 +103,7 @@ pub fn open_from(
 
     let checkpoints = Checkpoints::new(Arc::clone(&shared));
     let suite = identity.suite;
-    let view = View { shared: Arc::clone(&shared), suite };
+    let view = View { shared: Arc::clone(&shared), suite, appended: None };
     let frontier = Frontier::open(suite, Tree::Ledger, size, |level, index| view.node(level, index))?;
 
     let mut lengths = current.lengths;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use muniment_core::admission::KeptAdmission;
+use muniment_core::leaf::{CheckedLeaf, Content, LeafProof};
 use muniment_core::tree::HashReader;
 use muniment_core::{Blind, Hash, LeafIndex, LogIndex, Stub, Suite, Tree, TreeSize};
 
@@ -25,13 +26,15 @@ use crate::frame::{FRAME_HEADER, FrameHeader, FrameKind, frame_crc};
 pub struct View {
     pub(super) shared: Arc<Shared>,
     pub(super) suite: Suite,
+    /// The writer's size, if the writer itself reads. It also sees the leaves that are not published.
+    pub(super) appended: Option<TreeSize>,
 }
 
 impl View {
     /// The number of published leaves.
     #[must_use]
     pub fn size(&self) -> TreeSize {
-        self.shared.published.lock().0
+        self.appended.unwrap_or_else(|| self.shared.published.lock().0)
     }
 
     /// The number of published leaves, and their root.
@@ -123,6 +126,19 @@ impl View {
         self.shared.files.read(address.records_file(), u64::from(address.record.offset), &mut frame)?;
         let (blind, record) = self.record_in(&address, &frame)?;
         Ok((blind, record.to_vec()))
+    }
+
+    /// A leaf's stub and decoded record. The record is checked against the stub, and the stub against its leaf hash.
+    ///
+    /// # Errors
+    /// As [`View::stub`].
+    pub fn checked_leaf(&self, index: LeafIndex) -> Result<CheckedLeaf, StorageError> {
+        let stub = self.stub(index)?;
+        let (blind, record) = self.record(index)?;
+
+        let leaf = LeafProof { index, stub, content: Content::Open { blind, record }, path: Vec::new() };
+        let checked = leaf.check(self.suite, &self.shared.ledger_id);
+        checked.map_err(|error| self.report_tree_damage(format!("leaf {index}: {error}")))
     }
 
     /// A leaf's record digest and the location of its admission.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use muniment_core::leaf::CheckedLeaf;
 use muniment_core::tree::Frontier;
 use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub, Suite, Tree, TreeSize};
 
@@ -14,6 +15,7 @@ use super::file::LedgerFile;
 use super::recovery_point::{BackgroundSync, RecoveryPointJob, RecoveryPointMeta};
 use super::shared::Shared;
 use super::state_dump::StateDump;
+use super::view::View;
 use crate::error::{Health, StorageError};
 use crate::frame::FrameKind;
 
@@ -119,6 +121,15 @@ impl Writer {
     #[must_use]
     pub fn root(&self) -> Hash {
         self.frontier.root()
+    }
+
+    /// Reads a leaf that was appended, even if it is not published.
+    ///
+    /// # Errors
+    /// As [`View::checked_leaf`].
+    pub fn checked_leaf(&self, leaf: LeafIndex) -> Result<CheckedLeaf, StorageError> {
+        let view = View { shared: Arc::clone(&self.shared), suite: self.suite, appended: Some(self.size()) };
+        view.checked_leaf(leaf)
     }
 
     /// Whether appends are still compared with what the files hold.

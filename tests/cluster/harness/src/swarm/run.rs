@@ -23,12 +23,12 @@ use crate::swarm::landed::FaultKind;
 use crate::swarm::machine::{now, sleep};
 use crate::swarm::nemesis::Nemesis;
 use crate::swarm::reader::Reader;
-use crate::swarm::registry;
 use crate::swarm::setup::Setup;
 use crate::swarm::stream_writer;
 use crate::swarm::timed_faults::TimedFaults;
 use crate::swarm::violation::{Invariant, Violation};
 use crate::swarm::workload::{Client, SendMode, Sender, submit_grants};
+use crate::swarm::{registry, small_accesses};
 
 const HEALING: Duration = Duration::from_secs(10);
 
@@ -205,6 +205,11 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
     }
     if cluster.spills() {
         tasks.push(SimRuntime::spawn(registry::run(sender.clone(), random.fork(80), Arc::clone(&stop))));
+        tasks.push(SimRuntime::spawn(small_accesses::run(
+            sender.clone(),
+            random.fork(81),
+            Arc::clone(&stop),
+        )));
     }
     for number in 0..READERS {
         let reader = Reader { cluster: Arc::clone(cluster), random: random.fork(70 + number) };

@@ -141,7 +141,7 @@ impl Sender {
     }
 
     /// Sends a submission through its bureau's own node until it is acknowledged.
-    async fn send_with_retries(&self, id: SubmissionId, bureau: BureauNumber) -> Vec<LeafIndex> {
+    pub(crate) async fn send_with_retries(&self, id: SubmissionId, bureau: BureauNumber) -> Vec<LeafIndex> {
         let via = self.cluster.bureaus.node_of(bureau);
         for _ in 0..40 {
             if let Some(outcome) = self.send(id, via, SendMode::Local, Wait::Committed).await {

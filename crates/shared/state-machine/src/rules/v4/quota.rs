@@ -9,6 +9,7 @@ use crate::rules::v2::transfer::Transfer;
 use crate::state::LedgerState;
 use crate::state::counted::{CountedReport, CountedSide, CountingStart, ExchangeRows, QuotaRows};
 use crate::state::entities::Authorisation;
+use crate::state::exchanges::SmallAccess;
 use crate::state::history::RowsUsed;
 use crate::state::read_state::ReadState;
 
@@ -30,7 +31,7 @@ pub(in crate::rules) fn count(
     let is_consumer = transfer.side == v1::Side::Consumer;
     let is_counted = uses_side(state, known, is_consumer, submitter);
     let rows = transfer.rows_under(state, known, candidate);
-    let mut added = if is_served(candidate) { rows } else { 0 };
+    let mut added = if is_served(candidate.body) { rows } else { 0 };
     let summed = || state.object::<RowsUsed>(&grant).cloned().unwrap_or_default();
 
     if !has_quota || predates_counting(state, known, candidate) {
@@ -48,13 +49,15 @@ pub(in crate::rules) fn count(
         return None;
     }
 
-    if is_counted && !is_prediction {
+    if is_counted && candidate.is_small {
+        effects.small = Some(SmallAccess { grant, rows, is_served: is_served(candidate.body) });
+    } else if is_counted && !is_prediction {
         let report = CountedReport {
             side: CountedSide::new(state.suite(), grant, is_consumer, transfer.exchange),
             is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
             rows,
             is_moved: false,
-            is_served: is_served(candidate),
+            is_served: is_served(candidate.body),
         };
         [_, added] = change(state, submitter, &report, 0, effects);
         effects.put(&(submitter, candidate.leaf), report);
@@ -90,8 +93,8 @@ pub(super) fn amend(state: &LedgerState, amended: &v1::AuthorisationAmended, eff
     }
 }
 
-pub(in crate::rules) fn is_served(candidate: &Candidate<'_>) -> bool {
-    let Body::AccessExecuted(access) = candidate.body else { return true };
+pub(in crate::rules) fn is_served(body: &Body) -> bool {
+    let Body::AccessExecuted(access) = body else { return true };
     !matches!(access.outcome(), v1::Outcome::Refused | v1::Outcome::Failed)
 }
 
@@ -220,7 +223,11 @@ fn counted(state: &impl ReadState, grant: LeafIndex) -> RowsUsed {
 }
 
 /// The counters after one side has lost and gained rows, and that side's total.
-const fn adjusted(mut used: RowsUsed, is_consumer: bool, [lost, gained]: [u64; 2]) -> (RowsUsed, u64) {
+pub(in crate::rules) const fn adjusted(
+    mut used: RowsUsed,
+    is_consumer: bool,
+    [lost, gained]: [u64; 2],
+) -> (RowsUsed, u64) {
     let side = if is_consumer { &mut used.by_consumer } else { &mut used.by_provider };
     let total = side.saturating_sub(lost).saturating_add(gained);
     *side = total;

@@ -11,11 +11,10 @@ use muniment_core::{Flag, RulesVersion, Verdict, v1};
 use crate::judge::{Accepted, Candidate};
 use crate::rules::Rechecked;
 use crate::rules::v2::transfer::{Transfer, is_closed};
-use crate::side::row_digest;
 use crate::state::LedgerState;
 use crate::state::counted::{CountedLink, CountedReport, FirstReport, UncountedReport};
 use crate::state::entities::Authorisation;
-use crate::state::exchanges::{SideName, SideReport};
+use crate::state::exchanges::{Remembered, SideName, SideReport};
 use crate::state::read_state::ReadState as _;
 use crate::state::stream::short_digest;
 
@@ -32,7 +31,7 @@ pub(in crate::rules) fn judge(
     side: SideReport,
     accepted: &mut Accepted,
 ) {
-    if could_accuse_twice(state, candidate, accepted.verdict) {
+    if !candidate.is_small && could_accuse_twice(state, candidate, accepted.verdict) {
         let submitter = candidate.submitter;
         if let Some(&FirstReport { leaf: report }) = state.get(&(submitter, side.content)) {
             // The retry's leaf may be the only one that its submitter knows, and can correct.
@@ -47,12 +46,12 @@ pub(in crate::rules) fn judge(
         accepted.effects.put(&(submitter, side.content), FirstReport { leaf: candidate.leaf });
     }
 
-    let name = match state.exchanges().content(&side.name) {
+    let name = match state.exchanges.get(candidate.submitter, &side.name) {
         None => side.name,
-        Some(first) if first[..HALF] == side.content[..HALF] => return accepted.verdict.raise(Flag::S04),
+        Some(first) if is_repetition(first, &side) => return accepted.verdict.raise(Flag::S04),
         Some(_) => {
             let name = later_name(state, side);
-            if state.exchanges().content(&name).is_some() {
+            if state.exchanges.get(candidate.submitter, &name).is_some() {
                 return accepted.verdict.raise(Flag::S04);
             }
             accepted.verdict.raise(Flag::S03);
@@ -61,8 +60,13 @@ pub(in crate::rules) fn judge(
     };
 
     let mut content = side.content;
-    content[HALF..].copy_from_slice(&row_of(state, candidate));
-    accepted.effects.side = Some(SideReport { name, content });
+    content[HALF..].copy_from_slice(&side.row);
+    accepted.effects.side = Some((name, content));
+}
+
+/// Whether a report has the content of a remembered one.
+pub(in crate::rules) fn is_repetition(first: &Remembered, side: &SideReport) -> bool {
+    first.content[..HALF] == side.content[..HALF]
 }
 
 /// Whether an unrecognised repetition would be a second misuse, or use up a quota again. Such a report is
@@ -81,14 +85,14 @@ fn could_accuse_twice(state: &LedgerState, candidate: &Candidate<'_>, verdict: V
 
 /// Whether the ledger remembers a report that was made from the same row.
 pub(crate) fn is_copy(state: &LedgerState, candidate: &Candidate<'_>) -> bool {
-    let is_same_row = |name: &SideName| {
-        state.exchanges().content(name).map(|known| known[HALF..] == row_of(state, candidate))
+    let Some(side) = candidate.side.filter(|_| state.rules() >= RulesVersion::FOLLOW_UP) else {
+        return false;
     };
-    let side = candidate.side.filter(|_| state.rules() >= RulesVersion::FOLLOW_UP);
-    side.is_some_and(|side| {
-        is_same_row(&side.name)
-            .is_some_and(|same| same || is_same_row(&later_name(state, side)) == Some(true))
-    })
+    let is_same_row = |name: &SideName| {
+        state.exchanges.get(candidate.submitter, name).map(|known| known.content[HALF..] == side.row)
+    };
+
+    is_same_row(&side.name).is_some_and(|same| same || is_same_row(&later_name(state, side)) == Some(true))
 }
 
 /// Whether a record is in an importer's stream under this version. A copy leaves a gap there, and two imports
@@ -101,9 +105,4 @@ pub(crate) fn is_imported(state: &LedgerState, record: &v1::Record) -> bool {
 /// The name under which a report is remembered that is not its side's first.
 fn later_name(state: &LedgerState, side: SideReport) -> SideName {
     short_digest(&state.suite().hash(&[REUSED, &side.name, &side.content]))
-}
-
-fn row_of(state: &LedgerState, candidate: &Candidate<'_>) -> [u8; HALF] {
-    let digest = row_digest(state.suite(), candidate.body, candidate.bytes);
-    std::array::from_fn(|at| digest.0[at])
 }

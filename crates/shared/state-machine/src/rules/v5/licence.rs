@@ -9,7 +9,7 @@ use crate::judge::{Candidate, Effects};
 use crate::rules::v1::licence::{SUSPENSIONS_MAX, controlled, revocation_start};
 use crate::rules::v1::names::{check_acts_for, controls};
 use crate::rules::v1::refuse;
-use crate::rules::v2::licence::{CONDITIONS_MAX, history};
+use crate::rules::v2::licence::{CONDITIONS_MAX, history, is_in_force};
 use crate::state::LedgerState;
 use crate::state::entities::Licence;
 use crate::state::licence_terms::{LicenceTerm, LicenceTerms, PastIssue};
@@ -107,7 +107,9 @@ pub(in crate::rules) fn used(
     candidate: &Candidate<'_>,
     body: &v1::LicenceUsed,
 ) -> Verdict {
-    if state.rules() >= RulesVersion::OWNED_ISSUERS && !has_owned_issuer(state, body) {
+    if state.rules() >= RulesVersion::OWNED_ISSUERS
+        && (!has_owned_issuer(state, body) || is_unknown_or_usable(state, candidate, body))
+    {
         return Verdict::NONE;
     }
 
@@ -120,6 +122,18 @@ pub(in crate::rules) fn used(
         return Verdict(verdict.0 & !Verdict::NONE.with(Flag::L02).0);
     }
     verdict
+}
+
+/// Whether the newest term alone shows that a use has no flag, so that the other terms need not be read. A use is judged
+/// by the conditions that are best for it, and the newest are always among those.
+fn is_unknown_or_usable(state: &impl ReadState, candidate: &Candidate<'_>, body: &v1::LicenceUsed) -> bool {
+    let key = state.licence_key(&body.issuer, &body.licence);
+    let Some(licence) = state.object::<Licence>(&key) else { return true };
+
+    let is_valid =
+        candidate.occurred.overlap(&licence.valid).is_some_and(|valid| is_in_force(licence, &valid));
+    let lacks_consent = licence.consent_required && body.consent_digest.is_empty();
+    is_valid && !lacks_consent
 }
 
 /// The status of the licence in a use that has this verdict, under any rules version. It is in no leaf.

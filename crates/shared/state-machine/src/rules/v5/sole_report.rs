@@ -16,7 +16,8 @@ const CORRECTED: &[u8] = b"muniment/v1/exchange corrected\0";
 pub(crate) fn is_exchange_taken(state: &LedgerState, candidate: &Candidate<'_>) -> bool {
     let Body::AccessExecuted(access) = candidate.body else { return false };
 
-    let is_reported = candidate.side.is_some_and(|side| state.exchanges().content(&side.name).is_some());
+    let is_reported =
+        candidate.side.is_some_and(|side| state.exchanges.get(candidate.submitter, &side.name).is_some());
     let key = (candidate.submitter, corrected_digest(state, &access.exchange));
     is_reported || state.get::<FirstReport>(&key).is_some()
 }

@@ -6,6 +6,7 @@
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, LeafIndex, UnixMillis, spelling, v1};
 
+use super::small::first_counted;
 use crate::judge::{Accepted, Candidate, Effects};
 use crate::rules::Rechecked;
 use crate::rules::v2::transfer::{Transfer, is_onward};
@@ -23,8 +24,8 @@ pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mu
     let cited = transfer.cited.map(|cited| LeafIndex(cited.index));
     let began = candidate.occurred.from;
 
-    let is_counted =
-        accepted.effects.objects.iter().any(|(_, object)| matches!(object, Object::CountedReport(_)));
+    let is_counted = accepted.effects.small.is_some()
+        || accepted.effects.objects.iter().any(|(_, object)| matches!(object, Object::CountedReport(_)));
     if is_counted || accepted.verdict.has(Flag::S04) {
         return;
     }
@@ -36,7 +37,9 @@ pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mu
     };
     let escapes_quota = cited.and_then(|cited| state.get(&cited)).is_some_and(could_take_rows);
     let is_outside_grant = accepted.verdict.0 & Rechecked::FLAGS.0 != 0;
-    if !escapes_quota && !is_outside_grant {
+    // Otherwise its correction would take it for a small access. The bureau has lost the name that it reported for.
+    let follows_small_access = || first_counted(state, candidate.submitter, &transfer).is_some();
+    if !escapes_quota && !is_outside_grant && !follows_small_access() {
         return;
     }
 
@@ -46,10 +49,15 @@ pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mu
         is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
         rows: state.rules().counted_rows(transfer.rows),
         is_moved: cited.is_none(),
-        is_served: is_served(candidate),
+        is_served: is_served(candidate.body),
     };
     let kept = UncountedReport { report, provider: transfer.provider.to_owned(), began };
     accepted.effects.put(&(candidate.submitter, candidate.leaf), kept);
+}
+
+/// Whether [`keep`] has kept the report that has these effects.
+pub(super) fn is_kept(effects: &Effects) -> bool {
+    effects.objects.iter().any(|(_, object)| matches!(object, Object::UncountedReport(_)))
 }
 
 /// Follows a correction of a kept report, and counts the report if a quota now applies to it. Version 4's code has

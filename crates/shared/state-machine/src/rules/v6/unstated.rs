@@ -17,7 +17,7 @@ const FLAGS: Verdict = Verdict::NONE.with(Flag::A06).with(Flag::A08);
 /// A06 if the access should state its items, and A08 if it should state its purpose.
 pub(crate) fn unstated_limits(state: &impl ReadState, candidate: &Candidate<'_>) -> Verdict {
     let Body::AccessExecuted(access) = candidate.body else { return Verdict::NONE };
-    if state.rules() < RulesVersion::UNSTATED_LIMITS || !is_served(candidate) {
+    if state.rules() < RulesVersion::UNSTATED_LIMITS || !is_served(candidate.body) {
         return Verdict::NONE;
     }
 
