@@ -12,8 +12,6 @@ use crate::{files, third_party};
 pub(crate) const PROGRAMS: [&str; 2] = ["munimentd", "muniment"];
 /// The programs of the archive and the image. The default build lacks the exporter.
 pub(crate) const SHIPPED_PROGRAMS: [&str; 3] = ["munimentd", "muniment", "muniment-export"];
-/// The Cargo profile of the archive, the image and the benchmarks.
-pub(crate) const RELEASE_PROFILE: &str = "optimised";
 /// Cargo features of the programs that operators run.
 pub(crate) const RELEASE_FEATURES: &str = "munimentd/jemalloc,muniment/jemalloc";
 /// The Cargo profile of the tests that put members under load.
@@ -230,10 +228,9 @@ pub(crate) fn release_programs() -> Result<PathBuf, String> {
 
 /// As [`release_programs`], for the targets that cargo's options select.
 pub(crate) fn release_build(targets: &[&str]) -> Result<PathBuf, String> {
-    let mut cargo =
-        cargo(&["build", "--profile", RELEASE_PROFILE, "--locked", "--features", RELEASE_FEATURES]);
+    let mut cargo = cargo(&["build", "--release", "--locked", "--features", RELEASE_FEATURES]);
     part::succeed(cargo.args(SHIPPED_PROGRAMS.map(|name| format!("--package={name}"))).args(targets))?;
-    Ok(built()?.with_file_name(RELEASE_PROFILE))
+    Ok(built()?.with_file_name("release"))
 }
 
 /// Fails if the JDK or Maven is missing. The Maven build checks their versions.
