@@ -3,14 +3,14 @@
 use muniment_core::members::MemberList;
 use muniment_core::roster::Roster;
 use muniment_core::v1::record::Body;
-use muniment_core::{Flag, HashInputs, Kind, LeafIndex, RulesVersion, Stub, TreeSize, Verdict, v1};
+use muniment_core::{Flag, Kind, LeafIndex, RulesVersion, Stub, TreeSize, Verdict, v1};
 use thiserror::Error;
 
 use crate::Ledger;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Original};
 use crate::rules::{is_imported, needed_original};
-use crate::side::{push_side, side_of};
+use crate::side::reported_side;
 use crate::state::StateView;
 use crate::state::period::Period;
 use crate::state::store::{Storage, StoreFault};
@@ -218,8 +218,6 @@ impl Replay {
         let Submitted { record, bytes, original, .. } = submitted;
         let state = &self.ledger.state;
 
-        let mut inputs = HashInputs::new();
-        let hashes = push_side(&mut inputs, record, bytes).then(|| state.suite.hash_each(&inputs));
         let candidate = Candidate {
             record,
             bytes,
@@ -229,7 +227,7 @@ impl Replay {
             leaf: state.head.size.next_leaf(),
             accepted_at: stub.accepted_at,
             occurred: Period::claimed(record.occurred_at.as_ref()),
-            side: hashes.as_ref().and_then(|hashes| hashes.first_chunk()).map(side_of),
+            side: reported_side(state.suite, record, bytes),
             is_small: false,
         };
 

@@ -46,6 +46,13 @@ pub(crate) fn side_of([name, content, row]: &[Hash; 3]) -> SideReport {
     SideReport { name: short_digest(name), content: short_digest(content), row }
 }
 
+/// The side that one record reports.
+pub(crate) fn reported_side(suite: Suite, record: &v1::Record, bytes: &[u8]) -> Option<SideReport> {
+    let mut inputs = HashInputs::new();
+    let hashes = push_side(&mut inputs, record, bytes).then(|| suite.hash_each(&inputs))?;
+    hashes.first_chunk().map(side_of)
+}
+
 /// The name of the side that a bureau's access would report.
 pub(crate) fn access_name(suite: Suite, submitter: BureauNumber, side: v1::Side, exchange: &str) -> SideName {
     let mut inputs = HashInputs::new();

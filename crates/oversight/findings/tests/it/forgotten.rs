@@ -187,3 +187,21 @@ fn equal_uses_of_a_licence_are_corrected_one_by_one() {
     let count = |leaf| corrections.printed(&block_on(source.get(LeafIndex(leaf))).unwrap()).len();
     assert_eq!(uses.map(count), [0, 1]);
 }
+
+/// Version 6 forgets a small access, so the ledger's counter can be too high.
+#[test]
+fn a_forgotten_small_access_that_is_counted_twice_accuses_nobody() {
+    let (mut model, grant) = granted(json!({"quota_rows": 10_000}));
+    let report =
+        |exchange, rows: u64| access("consumer", exchange, THEN, with(cites(grant), json!({"rows": rows})));
+    model.add(BOZHOU, &report("a", 2));
+    model.add_unrecognised(BOZHOU, &report("a", 2));
+
+    let over_quota = |model: &Model| model.summary().iter().any(|line| line.contains("over-quota"));
+    model.add(BOZHOU, &report("b", 9_998));
+    model.records.last_mut().unwrap().as_mut().unwrap().stub.verdict.raise(Flag::A09);
+    assert!(!over_quota(&model), "{:?}", model.summary());
+
+    model.add(BOZHOU, &report("c", 1));
+    assert!(over_quota(&model), "{:?}", model.summary());
+}

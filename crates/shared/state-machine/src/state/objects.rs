@@ -23,6 +23,8 @@ const SPILLS_IN_MEMORY_MAX: u64 = 3;
 pub(crate) struct Objects {
     pub(super) suite: Suite,
     resident: Cells,
+    /// The cell of each key that is only a prefix. Most records read such objects, and need not hash their keys.
+    singletons: Arc<[CellId]>,
     changed: Journal,
     pub(super) spill: Option<Arc<Spill>>,
     pub(super) base: Option<Arc<Base>>,
@@ -42,21 +44,29 @@ impl Objects {
     #[must_use]
     pub(crate) fn new(suite: Suite) -> Self {
         let resident = Cells::new();
+        let singletons = (0..=u8::MAX).map(|prefix| CellId::of(suite, &[prefix])).collect();
         let changed = Journal::new(suite);
-        Self { suite, resident, changed, spill: None, base: None, storage: None }
+        Self { suite, resident, singletons, changed, spill: None, base: None, storage: None }
+    }
+
+    fn cell_id(&self, key: &[u8]) -> CellId {
+        match key {
+            [prefix] => self.singletons[usize::from(*prefix)],
+            _ => CellId::of(self.suite, key),
+        }
     }
 
     #[must_use]
     pub(crate) fn get<E: Resident>(&self, key: &E::Key) -> Option<&E> {
         let key = encode_key::<E>(key);
-        self.resident.get(CellId::of(self.suite, &key), &key).and_then(E::of)
+        self.resident.get(self.cell_id(&key), &key).and_then(E::of)
     }
 
     /// An object of any type. `loaded` keeps it if it comes from the store, and records a fault.
     pub(super) fn load<'a, E: Entity>(&'a self, key: &E::Key, loaded: &'a Loaded) -> Option<&'a E> {
         let key = encode_key::<E>(key);
         if !is_stored(E::PREFIX) {
-            return self.resident.get(CellId::of(self.suite, &key), &key).and_then(E::of);
+            return self.resident.get(self.cell_id(&key), &key).and_then(E::of);
         }
 
         let from_store = || {

@@ -98,16 +98,37 @@ fn a_correction_finds_a_small_access_in_its_own_entry() {
 fn what_is_counted_twice_beyond_the_window_is_counted_once_after_a_correction() {
     let mut quota = Quota::new(6, QUOTA, "");
     let (delivered, _) = quota.add(HEFEI, quota.access(Side::Provider, "a", 5));
-    quota.add(BOZHOU, quota.access(Side::Consumer, "a", 5));
+    let (first, _) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 5));
     quota.forget_window();
 
     quota.add(HEFEI, quota.delivery("a", 6));
     let (repeated, flags) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 5));
     assert_eq!((flags.as_str(), quota.used()), ("", [11, 10]));
 
-    quota.correct(HEFEI, delivered, "rows", "5");
-    quota.correct(BOZHOU, repeated, "outcome", "failed");
-    assert_eq!(quota.used(), [6, 5]);
+    quota.correct(HEFEI, delivered, "purpose", "care");
+    quota.correct(BOZHOU, first, "rows", "4");
+    assert_eq!(quota.used(), [6, 4]);
+
+    quota.correct(BOZHOU, repeated, "rows", "3");
+    assert_eq!(quota.used(), [6, 3], "either copy can be corrected");
+}
+
+#[test]
+fn two_copies_that_have_both_left_the_window_count_once_when_each_is_corrected() {
+    for order in [[0, 1], [1, 0]] {
+        let mut quota = Quota::new(6, QUOTA, "");
+        let copies = [0; 2].map(|_| {
+            let (leaf, _) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 5));
+            quota.forget_window();
+            leaf
+        });
+
+        let used = order.map(|copy| {
+            quota.correct(BOZHOU, copies[copy], "rows", "5");
+            quota.used()[1]
+        });
+        assert_eq!(used, [10, 5]);
+    }
 }
 
 #[test]

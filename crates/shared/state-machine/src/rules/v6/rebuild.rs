@@ -4,7 +4,7 @@
 //! and a reused exchange ID find the access in the window. A correction has its target's record, however old it is.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, LeafIndex, v1};
+use muniment_core::{BureauNumber, Flag, LeafIndex, canonical, v1};
 
 use super::small::first_counted;
 use crate::judge::{Candidate, Effects, Original};
@@ -12,12 +12,13 @@ use crate::rules::v2::transfer::Transfer;
 use crate::rules::v4::edit::{Edit, Target};
 use crate::rules::v4::quota::{adjusted, is_served};
 use crate::rules::v4::repeats::is_repetition;
-use crate::side::access_name;
+use crate::side::{access_name, reported_side};
 use crate::state::LedgerState;
 use crate::state::counted::{
-    CorrectedExchange, CountedReport, CountedSide, ExchangeRows, FirstReport, QuotaRows, UncountedReport,
+    CorrectedExchange, CountedLink, CountedReport, CountedSide, ExchangeRows, FirstReport, QuotaRows,
+    UncountedReport,
 };
-use crate::state::exchanges::{Remembered, SmallAccess};
+use crate::state::exchanges::{SideName, SideReport, SmallAccess};
 use crate::state::object::Entity;
 
 /// The objects of the small accesses that a record depends on.
@@ -26,12 +27,15 @@ pub(super) fn rebuild(
     candidate: &Candidate<'_>,
     original: Option<&Original>,
 ) -> Effects {
-    let mut rebuilt = Rebuilt { state, submitter: candidate.submitter, effects: Effects::none() };
+    let mut rebuilt =
+        Rebuilt { state, submitter: candidate.submitter, known: candidate.side, effects: Effects::none() };
 
-    match candidate.body {
-        Body::AccessExecuted(access) => _ = rebuilt.before_access(candidate, access),
-        Body::DataDelivered(delivery) => rebuilt.store_exchange(v1::Side::Provider, &delivery.exchange),
-        Body::Corrected(corrected) => _ = rebuilt.before_correction(corrected, original),
+    match (candidate.body, candidate.side) {
+        (Body::AccessExecuted(access), Some(side)) => {
+            rebuilt.store_named(&side.name, access.side(), &access.exchange)
+        }
+        (Body::DataDelivered(delivery), _) => rebuilt.store_exchange(v1::Side::Provider, &delivery.exchange),
+        (Body::Corrected(corrected), _) => _ = rebuilt.before_correction(corrected, original),
         _ => {}
     }
 
@@ -41,7 +45,19 @@ pub(super) fn rebuild(
 struct Rebuilt<'a> {
     state: &'a LedgerState,
     submitter: BureauNumber,
+    /// The report that is judged or corrected. The window has only half of a content's digest, and this has all of it.
+    known: Option<SideReport>,
     effects: Effects,
+}
+
+/// A small access that the counter has.
+struct Access<'a> {
+    leaf: LeafIndex,
+    small: SmallAccess,
+    side: v1::Side,
+    exchange: &'a str,
+    /// The digest of its content, if that is known.
+    content: Option<[u8; 16]>,
 }
 
 impl Rebuilt<'_> {
@@ -49,46 +65,24 @@ impl Rebuilt<'_> {
         self.effects.get(key).or_else(|| self.state.get(key))
     }
 
-    fn before_access(&mut self, candidate: &Candidate<'_>, access: &v1::AccessExecuted) -> Option<()> {
-        let side = candidate.side?;
-        let first = self.state.exchanges.get(self.submitter, &side.name)?;
-        self.store_remembered(first, access.side(), &access.exchange)?;
-
-        let key = (self.submitter, side.content);
-        if is_repetition(first, &side) && self.get::<FirstReport>(&key).is_none() {
-            self.effects.put(&key, FirstReport { leaf: first.leaf });
-        }
-        Some(())
-    }
-
     fn before_correction(&mut self, corrected: &v1::Corrected, original: Option<&Original>) -> Option<()> {
-        let target = Target::of(self.state, self.submitter, corrected)?;
+        let state = self.state;
+        let target = Target::of(state, self.submitter, corrected)?;
         let original = original.filter(|original| original.stub.submitter == self.submitter)?;
-        let body = original.record.body.as_ref()?;
-        let transfer = Transfer::of(body)?;
+        let transfer = Transfer::of(original.record.body.as_ref()?)?;
 
-        let key = (self.submitter, target.leaf);
-        let uncounted = self.state.get::<UncountedReport>(&key);
-        let is_counted =
-            first_counted(self.state, self.submitter, &transfer).is_some_and(|first| first <= target.leaf);
-        let had_no_effect = original.stub.verdict.has(Flag::S04) || original.stub.verdict.has(Flag::X01);
+        self.known = reported_side(state.suite(), &original.record, &canonical::encode(&original.record));
+        self.store_target(target.leaf, original, &transfer);
 
-        if is_counted && uncounted.is_none() && !had_no_effect {
-            let small = SmallAccess {
-                grant: LeafIndex(transfer.cited?.index),
-                rows: original.stub.rules.counted_rows(transfer.rows),
-                is_served: is_served(body),
-            };
-            self.store(target.leaf, small, transfer.side, transfer.exchange);
-        }
+        let link = self.effects.get::<CountedLink>(&(self.submitter, target.leaf));
+        let key = (self.submitter, link.map_or(target.leaf, |link| link.report));
+        let uncounted = || state.get::<UncountedReport>(&key).map(|uncounted| &uncounted.report);
+        let edit = Edit::new(corrected, target, self.get::<CountedReport>(&key).or_else(uncounted)?);
 
         // The correction may bring its target together with another access, under any grant and on either side.
-        let report = self.get::<CountedReport>(&key).or(uncounted.map(|uncounted| &uncounted.report))?;
-        let edit = Edit::new(corrected, target, report);
         let stated =
-            self.state.get::<CorrectedExchange>(&key).map_or(transfer.exchange, |stated| &stated.exchange);
+            state.get::<CorrectedExchange>(&key).map_or(transfer.exchange, |stated| &stated.exchange);
         let new = (edit.field == "exchange").then_some(edit.value);
-
         for exchange in std::iter::once(stated).chain(new) {
             self.store_exchange(v1::Side::Provider, exchange);
             self.store_exchange(v1::Side::Consumer, exchange);
@@ -98,44 +92,91 @@ impl Rebuilt<'_> {
         Some(())
     }
 
-    /// Stores the access of one side of an exchange, if the window has it as a small one.
-    fn store_exchange(&mut self, side: v1::Side, exchange: &str) {
-        let name = access_name(self.state.suite(), self.submitter, side, exchange);
+    /// Stores a correction's target, if it was counted as a small access.
+    fn store_target(&mut self, leaf: LeafIndex, original: &Original, transfer: &Transfer<'_>) {
+        let (Some(cited), Some(body)) = (transfer.cited, &original.record.body) else { return };
 
-        if let Some(first) = self.state.exchanges.get(self.submitter, &name) {
-            self.store_remembered(first, side, exchange);
-        }
-    }
-
-    /// `None` if it is no small access.
-    fn store_remembered(&mut self, first: &Remembered, side: v1::Side, exchange: &str) -> Option<()> {
-        first.small.map(|small| self.store(first.leaf, small, side, exchange))
-    }
-
-    /// Stores an access that the counter already has, unless it is stored.
-    fn store(&mut self, leaf: LeafIndex, small: SmallAccess, side: v1::Side, exchange: &str) {
-        if self.get::<CountedReport>(&(self.submitter, leaf)).is_some() {
+        let follows_first =
+            first_counted(self.state, self.submitter, transfer).is_some_and(|first| first <= leaf);
+        let is_uncounted = self.get::<UncountedReport>(&(self.submitter, leaf)).is_some();
+        let had_no_effect = original.stub.verdict.has(Flag::S04) || original.stub.verdict.has(Flag::X01);
+        if !follows_first || is_uncounted || had_no_effect {
             return;
         }
 
-        let SmallAccess { grant, rows, is_served } = small;
-        let side = CountedSide::new(self.state.suite(), grant, side == v1::Side::Consumer, exchange);
-        let report = CountedReport { side, is_delivery: false, rows, is_moved: false, is_served };
+        let small = SmallAccess {
+            grant: LeafIndex(cited.index),
+            rows: original.stub.rules.counted_rows(transfer.rows),
+            is_served: is_served(body),
+        };
+        let content = self.known.map(|known| known.content);
+        self.store(&Access { leaf, small, side: transfer.side, exchange: transfer.exchange, content });
+    }
 
-        let mut exchange_rows =
-            self.get::<ExchangeRows>(&(self.submitter, side)).cloned().unwrap_or_default();
-        let undelivered = exchange_rows.delivered.saturating_sub(exchange_rows.accessed);
-        exchange_rows.accessed += u128::from(report.counted());
+    /// Stores the access of one side of an exchange, if the window has it as a small one.
+    fn store_exchange(&mut self, side: v1::Side, exchange: &str) {
+        self.store_named(&access_name(self.state.suite(), self.submitter, side, exchange), side, exchange);
+    }
 
-        // A delivery that came after the access had left the window has counted the same rows again.
-        let counted_twice = report.counted().min(undelivered.try_into().unwrap_or(u64::MAX));
-        if counted_twice > 0 {
-            let used = self.get::<QuotaRows>(&grant).cloned().unwrap_or_default().used;
-            let (used, _) = adjusted(used, side.is_consumer, [counted_twice, 0]);
-            self.effects.put(&grant, QuotaRows { used });
+    fn store_named(&mut self, name: &SideName, side: v1::Side, exchange: &str) {
+        let Some(first) = self.state.exchanges.get(self.submitter, name) else { return };
+        let Some(small) = first.small else { return };
+
+        let content = self.known.filter(|known| is_repetition(first, known)).map(|known| known.content);
+        self.store(&Access { leaf: first.leaf, small, side, exchange, content });
+    }
+
+    /// Stores what is missing of an access, and takes the rows that were counted twice off the counter.
+    fn store(&mut self, access: &Access<'_>) {
+        let key = (self.submitter, access.leaf);
+        if self.get::<CountedLink>(&key).is_some() {
+            return;
         }
 
-        self.effects.put(&(self.submitter, side), exchange_rows);
-        self.effects.put(&(self.submitter, leaf), report);
+        let first = access.content.map(|content| self.first_with(content, access.leaf));
+        if self.get::<CountedReport>(&key).is_some() {
+            return;
+        }
+
+        let SmallAccess { grant, rows, is_served } = access.small;
+        let is_consumer = access.side == v1::Side::Consumer;
+        let side = CountedSide::new(self.state.suite(), grant, is_consumer, access.exchange);
+        let report = CountedReport { side, is_delivery: false, rows, is_moved: false, is_served };
+
+        // It repeats an access that had left the window.
+        if let Some(first) =
+            first.filter(|first| self.get::<CountedReport>(&(self.submitter, *first)).is_some())
+        {
+            self.effects.put(&key, CountedLink { report: first, is_correction: false });
+            return self.take_off(side, report.counted());
+        }
+
+        // Its delivery came after it had left the window.
+        let mut exchange = self.get::<ExchangeRows>(&(self.submitter, side)).cloned().unwrap_or_default();
+        let only_delivered = exchange.delivered.saturating_sub(exchange.accessed);
+        self.take_off(side, report.counted().min(only_delivered.try_into().unwrap_or(u64::MAX)));
+
+        exchange.accessed += u128::from(report.counted());
+        self.effects.put(&(self.submitter, side), exchange);
+        self.effects.put(&key, report);
+    }
+
+    /// The stored report with some content. If there is none, `leaf` becomes it.
+    fn first_with(&mut self, content: [u8; 16], leaf: LeafIndex) -> LeafIndex {
+        let key = (self.submitter, content);
+        if let Some(first) = self.get::<FirstReport>(&key) {
+            return first.leaf;
+        }
+
+        self.effects.put(&key, FirstReport { leaf });
+        leaf
+    }
+
+    fn take_off(&mut self, side: CountedSide, rows: u64) {
+        if rows > 0 {
+            let used = self.get::<QuotaRows>(&side.grant).cloned().unwrap_or_default().used;
+            let (used, _) = adjusted(used, side.is_consumer, [rows, 0]);
+            self.effects.put(&side.grant, QuotaRows { used });
+        }
     }
 }
