@@ -98,11 +98,20 @@ fn stage_zones(root: &Path) -> Result<PathBuf, String> {
     Ok(sample)
 }
 
-/// What the dynamic linker loads for a program, and the linker itself.
+/// The distribution's libraries that a program loads, and the dynamic linker itself.
+///
+/// The image has no cache of libraries and no search path. With them, the linker could name copies that it would not
+/// find there, such as those of a compiler in `/opt`.
 fn libraries(program: &Path) -> Result<Vec<PathBuf>, String> {
-    let output = Command::new("ldd").arg(program).output().map_err(|error| format!("ldd: {error}"))?;
-    let text = String::from_utf8_lossy(&output.stdout);
-    let paths = text.split_whitespace().filter(|word| word.starts_with('/')).map(PathBuf::from);
-    let paths: Vec<PathBuf> = paths.collect();
-    if paths.is_empty() { Err(format!("{} names no libraries", program.display())) } else { Ok(paths) }
+    let paths = |text: &str| {
+        Vec::from_iter(text.split_whitespace().filter(|word| word.starts_with('/')).map(PathBuf::from))
+    };
+
+    let listed = part::output(Command::new("ldd").arg(program))?;
+    let linker = listed.lines().filter(|line| !line.contains("=>")).flat_map(paths).next();
+    let linker = linker.ok_or_else(|| format!("{} names no dynamic linker", program.display()))?;
+
+    let mut list = Command::new(linker);
+    list.env_remove("LD_LIBRARY_PATH").args(["--inhibit-cache", "--list"]).arg(program);
+    Ok(paths(&part::output(&mut list)?))
 }
