@@ -13,12 +13,18 @@ use crate::object_store::ObjectStore;
 /// A spill that has just begun must run after it. The store is then never ahead of the newest partial dump.
 ///
 /// # Errors
-/// As [`Writer::prepare_recovery_point`].
+/// As [`Writer::prepare_recovery_point`], or if the state is half changed.
 pub fn with_dump(
     writer: &Writer,
     meta: RecoveryPointMeta,
     ledger: &Ledger,
 ) -> Result<RecoveryPointJob, StorageError> {
+    if ledger.is_half_changed() {
+        return Err(StorageError::Refused {
+            what: "no state dump: the last entry was not finished".to_owned(),
+        });
+    }
+
     let state = ledger.view();
     let ledger_id = ledger.ledger_id();
     let log_index = meta.position.log_index;

@@ -86,6 +86,12 @@ impl Ledger {
         self.state.objects.store()
     }
 
+    /// Whether a failed read has left the state half changed. It must then not be saved.
+    #[must_use]
+    pub fn is_half_changed(&self) -> bool {
+        self.state.has_failed_read()
+    }
+
     /// Whether the changed objects take enough memory for a spill.
     #[must_use]
     pub fn is_spill_due(&self) -> bool {

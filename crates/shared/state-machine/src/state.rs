@@ -221,6 +221,10 @@ impl LedgerState {
         self.rebuilt.get(key).or_else(|| self.objects.load(key, &self.loaded))
     }
 
+    pub(crate) fn has_failed_read(&self) -> bool {
+        self.loaded.check().is_err()
+    }
+
     /// Makes [`Self::settle`] fail from now on, because the entry cannot be finished.
     pub(crate) fn abandon(&self, why: String) {
         self.loaded.fail(StoreFault(why));

@@ -212,12 +212,13 @@ impl<R: Environment> ApplyWorker<R> {
             match catch_unwind(AssertUnwindSafe(|| self.apply(log_id, batch.as_ref()))) {
                 Ok(Err(ApplyError::Store(fault))) if rebuilds < REBUILDS_MAX => self.rebuild(&fault).await?,
                 // A correction's target is damaged. The repair also replaces the half-changed state.
-                Ok(Err(ApplyError::Storage(_)))
+                Ok(Err(error @ ApplyError::Storage(_)))
                     if rebuilds < REBUILDS_MAX && self.has_repairable_damage() =>
                 {
                     self.repair_if_damaged().await?;
+                    // Nothing that is queued may run without this entry.
                     if self.lifecycle.has_stopped() {
-                        return Ok(());
+                        return Err(error);
                     }
                 }
                 Ok(applied) => break applied?,

@@ -114,6 +114,27 @@ fn what_is_counted_twice_beyond_the_window_is_counted_once_after_a_correction() 
 }
 
 #[test]
+fn a_late_repetition_counts_once_after_a_correction_whenever_the_delivery_came() {
+    for is_delivered_first in [true, false] {
+        let mut quota = Quota::new(6, QUOTA, "");
+        let (first, _) = quota.add(HEFEI, quota.access(Side::Provider, "a", 5));
+        if is_delivered_first {
+            quota.add(HEFEI, quota.delivery("a", 5));
+        }
+        quota.forget_window();
+
+        quota.add(HEFEI, quota.access(Side::Provider, "a", 5));
+        quota.add(HEFEI, quota.delivery("a", 5));
+        assert_eq!(quota.used(), [10, 0]);
+
+        for rows in [5, 7] {
+            quota.correct(HEFEI, first, "rows", &rows.to_string());
+            assert_eq!(quota.used(), [rows, 0], "{is_delivered_first}");
+        }
+    }
+}
+
+#[test]
 fn two_copies_that_have_both_left_the_window_count_once_when_each_is_corrected() {
     for order in [[0, 1], [1, 0]] {
         let mut quota = Quota::new(6, QUOTA, "");
@@ -221,6 +242,7 @@ fn a_target_that_cannot_be_read_gives_no_result_and_ends_the_state() {
 
     let fault = Halt::Store(StoreFault("the disk failed".to_owned()));
     assert_eq!(scene.ledger.apply(at, &batch, |_| Err(fault.clone())), Err(fault));
+    assert!(scene.ledger.is_half_changed());
     assert!(matches!(scene.ledger.apply(at, &batch, no_original), Err(Halt::Store(_))));
 }
 

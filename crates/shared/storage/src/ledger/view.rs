@@ -117,28 +117,41 @@ impl View {
     /// # Errors
     /// As [`View::stub`].
     pub fn record(&self, leaf: LeafIndex) -> Result<(Blind, Vec<u8>), StorageError> {
-        self.shared.files.track_damage(self.checked_record(leaf))
+        self.shared.files.track_damage(self.address(leaf).and_then(|address| self.record_at(&address)))
     }
 
-    fn checked_record(&self, leaf: LeafIndex) -> Result<(Blind, Vec<u8>), StorageError> {
-        let address = self.address(leaf)?;
+    fn record_at(&self, address: &Address) -> Result<(Blind, Vec<u8>), StorageError> {
         let mut frame = vec![0; address.frame_length()];
         self.shared.files.read(address.records_file(), u64::from(address.record.offset), &mut frame)?;
-        let (blind, record) = self.record_in(&address, &frame)?;
+        let (blind, record) = self.record_in(address, &frame)?;
         Ok((blind, record.to_vec()))
     }
 
     /// A leaf's stub and decoded record. The record is checked against the stub, and the stub against its leaf hash.
     ///
     /// # Errors
-    /// As [`View::stub`].
+    /// As [`View::stub`]. A missing or unreadable file is [`StorageError::Corrupt`] too, so that a start repairs it.
     pub fn checked_leaf(&self, index: LeafIndex) -> Result<CheckedLeaf, StorageError> {
-        let stub = self.stub(index)?;
-        let (blind, record) = self.record(index)?;
+        let files = &self.shared.files;
+
+        files.track_damage(self.read_and_check(index)).map_err(|error| {
+            match Finding::from_error(&files.dir, &error) {
+                Some(found) => StorageError::corrupt(&files.dir.join(found.file), found.offset, found.what),
+                None => error,
+            }
+        })
+    }
+
+    fn read_and_check(&self, index: LeafIndex) -> Result<CheckedLeaf, StorageError> {
+        let stub = self.checked_stub(index)?;
+        let address = self.address(index)?;
+        let (blind, record) = self.record_at(&address)?;
 
         let leaf = LeafProof { index, stub, content: Content::Open { blind, record }, path: Vec::new() };
-        let checked = leaf.check(self.suite, &self.shared.ledger_id);
-        checked.map_err(|error| self.report_tree_damage(format!("leaf {index}: {error}")))
+        leaf.check(self.suite, &self.shared.ledger_id).map_err(|error| {
+            let path = self.shared.files.path(address.records_file());
+            StorageError::corrupt(&path, address.record.offset.into(), format!("leaf {index}: {error}"))
+        })
     }
 
     /// A leaf's record digest and the location of its admission.

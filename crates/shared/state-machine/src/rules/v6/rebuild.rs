@@ -94,7 +94,8 @@ impl Rebuilt<'_> {
 
     /// Stores a correction's target, if it was counted as a small access.
     fn store_target(&mut self, leaf: LeafIndex, original: &Original, transfer: &Transfer<'_>) {
-        let (Some(cited), Some(body)) = (transfer.cited, &original.record.body) else { return };
+        let Some(cited) = transfer.cited else { return };
+        let Some(body @ Body::AccessExecuted(_)) = &original.record.body else { return };
 
         let follows_first =
             first_counted(self.state, self.submitter, transfer).is_some_and(|first| first <= leaf);
@@ -133,32 +134,41 @@ impl Rebuilt<'_> {
             return;
         }
 
-        let first = access.content.map(|content| self.first_with(content, access.leaf));
-        if self.get::<CountedReport>(&key).is_some() {
-            return;
-        }
+        let stored = self.get::<CountedReport>(&key).cloned();
+        let report = stored.unwrap_or_else(|| self.add(access));
 
+        let first = access.content.map_or(access.leaf, |content| self.first_with(content, access.leaf));
+        if first != access.leaf && self.get::<CountedReport>(&(self.submitter, first)).is_some() {
+            self.link_repetition(access.leaf, report, first);
+        }
+    }
+
+    /// Adds an access to its exchange. A delivery that came after it had left the window has counted its rows again.
+    fn add(&mut self, access: &Access<'_>) -> CountedReport {
         let SmallAccess { grant, rows, is_served } = access.small;
         let is_consumer = access.side == v1::Side::Consumer;
         let side = CountedSide::new(self.state.suite(), grant, is_consumer, access.exchange);
         let report = CountedReport { side, is_delivery: false, rows, is_moved: false, is_served };
 
-        // It repeats an access that had left the window.
-        if let Some(first) =
-            first.filter(|first| self.get::<CountedReport>(&(self.submitter, *first)).is_some())
-        {
-            self.effects.put(&key, CountedLink { report: first, is_correction: false });
-            return self.take_off(side, report.counted());
-        }
-
-        // Its delivery came after it had left the window.
-        let mut exchange = self.get::<ExchangeRows>(&(self.submitter, side)).cloned().unwrap_or_default();
-        let only_delivered = exchange.delivered.saturating_sub(exchange.accessed);
-        self.take_off(side, report.counted().min(only_delivered.try_into().unwrap_or(u64::MAX)));
-
+        let mut exchange = self.exchange_rows(side);
+        let counted_apart = exchange.counted() + u128::from(report.counted());
         exchange.accessed += u128::from(report.counted());
-        self.effects.put(&(self.submitter, side), exchange);
-        self.effects.put(&key, report);
+
+        self.put_exchange_rows(side, exchange, counted_apart);
+        self.effects.put(&(self.submitter, access.leaf), report.clone());
+        report
+    }
+
+    /// Takes back an access that only repeats another, which had left the window.
+    fn link_repetition(&mut self, leaf: LeafIndex, report: CountedReport, first: LeafIndex) {
+        let mut exchange = self.exchange_rows(report.side);
+        let counted = exchange.counted();
+        exchange.accessed = exchange.accessed.saturating_sub(report.counted().into());
+        self.put_exchange_rows(report.side, exchange, counted);
+
+        let key = (self.submitter, leaf);
+        self.effects.put(&key, CountedReport { is_moved: true, ..report });
+        self.effects.put(&key, CountedLink { report: first, is_correction: false });
     }
 
     /// The stored report with some content. If there is none, `leaf` becomes it.
@@ -172,10 +182,18 @@ impl Rebuilt<'_> {
         leaf
     }
 
-    fn take_off(&mut self, side: CountedSide, rows: u64) {
-        if rows > 0 {
+    fn exchange_rows(&self, side: CountedSide) -> ExchangeRows {
+        self.get(&(self.submitter, side)).cloned().unwrap_or_default()
+    }
+
+    /// Sets the rows of an exchange for which the counter has `counted`, and takes the excess off the counter.
+    fn put_exchange_rows(&mut self, side: CountedSide, exchange: ExchangeRows, counted: u128) {
+        let excess = u64::try_from(counted - exchange.counted()).unwrap_or(u64::MAX);
+        self.effects.put(&(self.submitter, side), exchange);
+
+        if excess > 0 {
             let used = self.get::<QuotaRows>(&side.grant).cloned().unwrap_or_default().used;
-            let (used, _) = adjusted(used, side.is_consumer, [rows, 0]);
+            let (used, _) = adjusted(used, side.is_consumer, [excess, 0]);
             self.effects.put(&side.grant, QuotaRows { used });
         }
     }
