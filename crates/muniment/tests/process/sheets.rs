@@ -1,5 +1,6 @@
 //! Importing a catalogue or grants, as a list has them or through a mapping.
 
+mod formats;
 mod histories;
 mod mapped;
 mod workbooks;

@@ -449,6 +449,9 @@ pub enum RowFault {
          whole day, \"second\" if it includes that second, or \"millisecond\" if it ends at that instant"
     )]
     AmbiguousEnd,
+    /// A workbook's cell shows something other than its value.
+    #[error(transparent)]
+    Misshown(crate::Misshown),
     /// A value that identifies a licence is not the registry's.
     #[error(
         "a placeholder, or a number that has a control character or was masked, rounded or reformatted, as \

@@ -49,3 +49,4 @@ pub use mapping::{Mapping, MappingError, MappingFault};
 pub use rows::{EarlierTags, Former, Import, POSITION_PREFIX, Row, Rows};
 pub use table::Table;
 pub use target::Status;
+pub use workbook::Misshown;

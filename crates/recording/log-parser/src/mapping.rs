@@ -7,6 +7,7 @@ mod condition;
 mod error;
 mod last_cell;
 mod licence;
+mod misshown;
 mod persons;
 mod planned;
 mod purpose;

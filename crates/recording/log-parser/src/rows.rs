@@ -522,6 +522,8 @@ impl Rows {
 
     /// Returns the record for these possibly garbled values, or `None` if the mapping skips the row.
     fn record_of(&mut self, fields: &Fields, is_garbled: bool) -> Result<Option<Reading>, Fault> {
+        self.mapping.check_shown(fields)?;
+
         if !self.mapping.selects(fields) {
             let lacks_selector = !self.mapping.has_selector(fields);
             if lacks_selector && self.texts.origin.is_unwrapped {

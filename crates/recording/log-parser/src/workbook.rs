@@ -1,17 +1,22 @@
 //! Turns an `.xlsx` workbook into CSV text, with one line for each row of its sheet.
 //!
-//! A cell gives its value, not what its format shows. The limits are in `docs/reference/sheets.md`.
+//! A cell gives its value only if its format shows that value. The limits are in `docs/reference/sheets.md`.
 
+mod cell;
+mod format;
+mod misshown;
 mod text;
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
-use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 
 use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxError};
 use zip::ZipArchive;
 
+use self::cell::text_of;
+use self::format::Format;
+pub use self::misshown::Misshown;
 use self::text::Text;
 
 const MIB: u64 = 1024 * 1024;
@@ -39,17 +44,38 @@ pub(crate) fn to_csv(file: &File) -> io::Result<Vec<u8>> {
     let mut workbook = Workbook::new(BufReader::new(file)).map_err(unreadable)?;
     let name = only_sheet(&mut workbook)?;
     let mut text = Text::new(workbook.merge_cells_by_sheet_name(&name).map_err(unreadable)?);
+    let mut uncomputed = uncomputed_cells(&mut workbook, &name).map_err(unreadable)?.into_iter();
 
     let mut cells = workbook.worksheet_cells_reader(&name).map_err(unreadable)?;
-    while let Some(cell) = cells.next_cell_with_formula_metadata().map_err(unreadable)? {
-        match cell.value {
-            // Libraries that write a formula without computing it give it no result, or 0.
-            DataRef::Empty | DataRef::Float(0.0) if cell.formula.is_some() => text.add(cell.pos, UNCLEAR)?,
-            DataRef::Empty => {}
-            value => text.add(cell.pos, &shown(value))?,
+    let formats = Vec::from_iter(cells.styles().iter().map(|style| Format::of(style.number_format.as_ref())));
+    let general = Format::of(None);
+
+    while let Some((cell, style)) = cells.next_cell_with_style_id().map_err(unreadable)? {
+        let place = cell.get_position();
+        let format = formats.get(style).unwrap_or(&general);
+
+        if uncomputed.next() == Some(true) {
+            text.add(place, UNCLEAR)?;
+        } else if *cell.get_value() != DataRef::Empty {
+            let value = text_of(cell.get_value(), format, place);
+            text.add(place, &value.unwrap_or_else(|misshown| misshown.mark()))?;
         }
     }
     text.finish()
+}
+
+/// For each cell, whether it has a formula without a result. calamine gives a cell's formula or its style, so this
+/// takes a pass of its own.
+fn uncomputed_cells(workbook: &mut Workbook<'_>, sheet: &str) -> Result<Vec<bool>, XlsxError> {
+    let mut cells = workbook.worksheet_cells_reader(sheet)?;
+    let mut uncomputed = Vec::new();
+
+    while let Some(cell) = cells.next_cell_with_formula_metadata()? {
+        // Libraries that write a formula without computing it give it no result, or 0.
+        let lacks_result = matches!(cell.value, DataRef::Empty | DataRef::Float(0.0));
+        uncomputed.push(lacks_result && cell.formula.is_some());
+    }
+    Ok(uncomputed)
 }
 
 /// Refuses a workbook that would take too much time or memory. Parts may misstate their size, so they are unpacked.
@@ -147,34 +173,6 @@ fn has_values(workbook: &mut Workbook<'_>, sheet: &str) -> Result<bool, XlsxErro
         }
     }
     Ok(false)
-}
-
-fn shown(value: DataRef<'_>) -> String {
-    /// Spreadsheets keep 15 digits. A longer number is shown as rounded, so that nobody takes it for an ID.
-    const EXACT_BELOW: f64 = 1e15;
-    /// The days from about 1915 to 2200, and those of 9999. Any other was typed as a number, such as 20271231.
-    const DAYS: [Range<f64>; 2] = [5_500.0..110_000.0, 2_956_000.0..2_958_466.0];
-
-    match value {
-        DataRef::Empty => String::new(),
-        DataRef::String(text) | DataRef::DurationIso(text) => text,
-        DataRef::DateTimeIso(text) => text.strip_suffix("T00:00:00").unwrap_or(&text).to_owned(),
-        DataRef::SharedString(text) => text.to_owned(),
-        DataRef::Bool(truth) => truth.to_string(),
-        DataRef::Int(number) => number.to_string(),
-        DataRef::Float(number) if number.abs() < EXACT_BELOW => number.to_string(),
-        DataRef::Float(number) => format!("{number:.5E}").replace('E', "E+"),
-        DataRef::Error(_) => UNCLEAR.to_owned(),
-        DataRef::DateTime(time) if !DAYS.iter().any(|days| days.contains(&time.as_f64())) => {
-            time.as_f64().to_string()
-        }
-        DataRef::DateTime(time) => match time.to_ymd_hms_milli() {
-            (year, month, day, 0, 0, 0, 0) => format!("{year:04}-{month:02}-{day:02}"),
-            (year, month, day, hour, minute, second, _) => {
-                format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
-            }
-        },
-    }
 }
 
 fn refusal(what: impl std::fmt::Display) -> io::Error {

@@ -13,6 +13,8 @@ pub mod grants;
 mod stamp;
 mod undoing;
 
+use std::collections::BTreeMap;
+
 use muniment_client::{Class, Dossier};
 use muniment_core::record;
 use muniment_core::v1::record::Body;
@@ -34,6 +36,8 @@ pub struct Row {
     pub place: String,
     /// A cell for each of the list's columns. `None` if the sheet does not state it, so that it stays as it is.
     pub cells: Vec<Option<String>>,
+    /// Why cells cannot be read, by their position. That rejects the row only if it needs one of them.
+    pub faults: BTreeMap<usize, String>,
     /// The record that a mapping made of it. A new entry or grant takes its time, its actor and its settings.
     pub mapped: Option<Box<Record>>,
     /// What earlier imports may have made of it, with other spellings of its names.

@@ -14,6 +14,16 @@ const RELATIONS: &str = "http://schemas.openxmlformats.org/officeDocument/2006/r
 
 /// A workbook with the content of these sheets. Style 1 is a date.
 fn workbook(sheets: &[&str], further: &[(&str, &str)]) -> Vec<u8> {
+    styled_workbook("", sheets, further)
+}
+
+/// As [`workbook`]. Style 2 has `format`, which is a format's code or the number of a built-in one.
+pub(super) fn styled_workbook(format: &str, sheets: &[&str], further: &[(&str, &str)]) -> Vec<u8> {
+    let id = format.parse().ok().filter(|id| *id > 0).unwrap_or(164_u32);
+    let code = format.replace('"', "&quot;").replace('<', "&lt;");
+    let formats = format!(r#"<numFmts><numFmt numFmtId="164" formatCode="{code}"/></numFmts>"#);
+    let styles = format!(r#"<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="{id}"/></cellXfs>"#);
+
     let numbers = 1..=sheets.len();
     let listed = String::from_iter(
         numbers.clone().map(|n| format!(r#"<sheet name="S{n}" sheetId="{n}" r:id="r{n}"/>"#)),
@@ -35,10 +45,7 @@ fn workbook(sheets: &[&str], further: &[(&str, &str)]) -> Vec<u8> {
         &format!(r#"<workbook xmlns:r="{RELATIONS}"><sheets>{listed}</sheets></workbook>"#),
     );
     add("xl/_rels/workbook.xml.rels", &format!("<Relationships>{related}</Relationships>"));
-    add(
-        "xl/styles.xml",
-        r#"<styleSheet><cellXfs><xf numFmtId="0"/><xf numFmtId="14"/></cellXfs></styleSheet>"#,
-    );
+    add("xl/styles.xml", &format!("<styleSheet>{formats}{styles}</styleSheet>"));
     for (before, sheet) in sheets.iter().enumerate() {
         add(&format!("xl/worksheets/{}.xml", before + 1), &format!("<worksheet>{sheet}</worksheet>"));
     }
@@ -47,7 +54,7 @@ fn workbook(sheets: &[&str], further: &[(&str, &str)]) -> Vec<u8> {
     zip.finish().unwrap().into_inner()
 }
 
-fn text(place: &str, text: &str) -> String {
+pub(super) fn text(place: &str, text: &str) -> String {
     format!(r#"<c r="{place}" t="inlineStr"><is><t>{text}</t></is></c>"#)
 }
 

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::v1::record::Body;
-use muniment_log_parser::{Import, IntakeError, Mapping, Position, RowError, Rows, Status, Table};
+use muniment_log_parser::{Import, IntakeError, Mapping, Misshown, Position, RowError, Rows, Status, Table};
 use muniment_reader::grant::GrantState;
 use muniment_sharing::Sharing;
 use muniment_sharing::sheet::{Row, STAMP, catalogue, grants};
@@ -75,7 +75,12 @@ impl<'a> Reader<'a> {
             }
 
             let cells = positions.iter().map(|position| position.map(|at| std::mem::take(&mut cells[at])));
-            self.add(&source, at, Row { cells: cells.collect(), ..Row::default() })?;
+            let cells = Vec::from_iter(cells);
+
+            let fault_of =
+                |(at, cell): (usize, &Option<String>)| Some((at, Misshown::of(cell.as_ref()?)?.to_string()));
+            let faults = cells.iter().enumerate().filter_map(fault_of).collect();
+            self.add(&source, at, Row { cells, faults, ..Row::default() })?;
         }
         Ok(())
     }
@@ -152,7 +157,7 @@ impl<'a> Reader<'a> {
         self.register = Some(register);
 
         let formers = row.formers.into_iter().filter_map(|former| former.record.body).collect();
-        Row { place: String::new(), cells, mapped: Some(Box::new(row.record)), formers }
+        Row { cells, mapped: Some(Box::new(row.record)), formers, ..Row::default() }
     }
 
     fn add(&mut self, source: &Arc<Source>, at: Position, row: Row) -> Result<(), ImportError> {

@@ -14,7 +14,7 @@ const ROWS_MAX: u32 = 500_000;
 const COLUMNS_MAX: u32 = 256;
 
 /// A row and a column, from 0.
-type Place = (u32, u32);
+pub(super) type Place = (u32, u32);
 
 pub(super) struct Text {
     /// The finished rows, each with its number of cells.

@@ -71,6 +71,20 @@ impl Cells<'_> {
         unguarded(self.stated(column).unwrap_or_default())
     }
 
+    /// Why an entry or a grant is changed. It is only a remark, so an unreadable one is left out.
+    pub(super) fn reason(&self) -> String {
+        if self.unreadable("reason").is_some() {
+            String::new()
+        } else {
+            cells::one_line(&self.text("reason"))
+        }
+    }
+
+    fn unreadable(&self, column: &str) -> Option<Error> {
+        let fault = self.row.faults.get(&self.position(column)?)?;
+        Some(Invalid.because(format!("column `{column}`: {fault}")))
+    }
+
     /// Parses a cell, unless it is not stated or is as the list has it. So a value that is recorded already never
     /// meets a check that came later.
     pub(super) fn changed<T>(
@@ -79,6 +93,9 @@ impl Cells<'_> {
         parse: impl FnOnce(&str) -> Result<T, String>,
     ) -> Result<Option<T>> {
         let Some(cell) = self.stated(column) else { return Ok(None) };
+        if let Some(unreadable) = self.unreadable(column) {
+            return Err(unreadable);
+        }
 
         let plain = |cell: &str| cells::one_line(&spelling::text(&unguarded(cell)));
         let listed = self.position(column).and_then(|position| self.listed.get(position));
@@ -96,6 +113,10 @@ impl Cells<'_> {
 
     pub(super) fn fault(&self, column: &str, remedy: &str) -> Error {
         const SHOWN_MAX: usize = 60;
+
+        if let Some(unreadable) = self.unreadable(column) {
+            return unreadable;
+        }
 
         let shown = String::from_iter(self.text(column).chars().take(SHOWN_MAX));
         Invalid.because(format!("column `{column}` has {shown:?}: {remedy}"))

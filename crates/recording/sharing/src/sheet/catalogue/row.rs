@@ -75,7 +75,7 @@ impl EntryRow {
     pub(super) fn read(sharing: &Sharing<'_>, row: &Row, code: &str, known: Option<&Entry>) -> Result<Self> {
         let mut cells = Cells { columns: COLUMNS, row, listed: Vec::new() };
         let is_withdrawn = cells.changed("state", is_withdrawn)?.unwrap_or_default();
-        let reason = one_line(&cells.text("reason"));
+        let reason = cells.reason();
 
         cells
             .listed

@@ -209,7 +209,7 @@ impl<'a> RowReader<'a> {
     pub(super) async fn read(&mut self, index: usize, row: &Row) -> Result<Option<GrantRow>> {
         let mut cells = Cells { columns: COLUMNS, row, listed: Vec::new() };
         let state = cells.changed("state", State::parse)?.unwrap_or(State::Open);
-        let reason = one_line(&cells.text("reason"));
+        let reason = cells.reason();
 
         let leaf = cells.text("leaf");
         let known = if leaf.is_empty() {
