@@ -33,6 +33,7 @@ condition = { field = "condition" }
 personal_data = { field = "personal" }
 items = { field = "item" }
 "#;
+const STATUS: &str = r#"status = { field = "status", values = { "有效" = "valid", "暂停" = "suspended", "撤销" = "revoked" } }"#;
 const WRITE: &str = "--mapping mapping.toml --yes";
 
 fn with(mapping: &str) -> Clerk {
@@ -104,8 +105,7 @@ fn a_limit_is_never_lost_or_shortened() {
 
 #[test]
 fn a_status_suspends_and_revokes() {
-    let status = r#"status = { field = "status", values = { "有效" = "valid", "暂停" = "suspended", "撤销" = "revoked" } }"#;
-    let clerk = with(&format!("{GRANTS}{status}\nreason = {{ field = \"why\" }}\n"));
+    let clerk = with(&format!("{GRANTS}{STATUS}\nreason = {{ field = \"why\" }}\n"));
     let import =
         |end: &str| clerk.import(&format!("purposes,from,until,status,why\ncare,2026-01-01,,{end}\n"), WRITE);
 
@@ -141,4 +141,29 @@ fn a_catalogue_takes_ordinary_cells_and_a_row_for_each_item() {
         clerk.import(&sheet(&format!("deeds,x,true,{item},2025/3/4\n")), WRITE).expect_code(0);
     }
     assert_has(&clerk.ok("catalogue show deeds"), "address, name");
+}
+
+#[test]
+fn a_resumed_grant_is_not_suspended_again_but_can_be_revoked() {
+    let clerk = with(&format!("{GRANTS}{STATUS}\n"));
+    let import = |status: &str| {
+        clerk.import(&format!("purposes,from,until,status\ncare,2026-01-01,,{status}\n"), WRITE)
+    };
+    let resume = || clerk.ok("authorisation resume --to bozhou --data-set births");
+
+    import("有效").expect_code(0);
+    import("暂停").expect_code(0);
+    resume();
+
+    let stderr = import("暂停").expect_code(2).stderr;
+    assert_has(&stderr, "line 2: conflict: the row may be older than the resumption");
+    assert_has(&stderr, "muniment authorisation suspend");
+    assert_eq!(clerk.flags("--purpose care"), json!([]));
+
+    clerk.import(&clerk.grants().replace("in force", "suspended"), "--yes").expect_code(0);
+    assert_has(&clerk.grants(), ",suspended,");
+    resume();
+
+    import("撤销").expect_code(0);
+    assert_has(&clerk.grants(), ",revoked,");
 }

@@ -155,23 +155,19 @@ impl<'a> Planner<'a> {
     }
 
     fn stop(&self, grant: &Grant, step: Step, row: &GrantRow) -> Result<Draft> {
-        let parallel = self.recorded.parallel_to(row);
-        let mut draft = self.sharing.draft_step(grant, (step, None), row.reason.clone(), &parallel)?;
+        let resumption = grant.history.iter().rfind(|event| event.action == "resumed");
+        let unseen = resumption.map(|event| LeafIndex(event.leaf)).filter(|leaf| !row.seen.includes(*leaf));
 
-        let last = grant.history.iter().rfind(|event| event.action == "resumed");
-        if let Some(resumption) = last.filter(|_| step == Step::Suspend) {
-            let leaf = resumption.leaf;
-            if row.seen.precedes(LeafIndex(leaf)) {
-                return Err(Conflict.because(format!(
-                    "the row is older than the resumption at leaf {leaf}. To suspend the grant again, run \
-                     `muniment authorisation suspend {}`",
-                    grant.leaf()
-                )));
-            }
-            draft
-                .warnings
-                .push(format!("it was resumed at leaf {leaf}: check that this is a new suspension"));
+        if let Some(leaf) = unseen.filter(|_| step == Step::Suspend) {
+            return Err(Conflict.because(format!(
+                "the row may be older than the resumption at leaf {leaf}: give it the state in force. To suspend the \
+                 grant again, edit a fresh list, or run `muniment authorisation suspend {}`",
+                grant.leaf()
+            )));
         }
+
+        let parallel = self.recorded.parallel_to(row);
+        let draft = self.sharing.draft_step(grant, (step, None), row.reason.clone(), &parallel)?;
         self.sharing.as_changed(draft)
     }
 

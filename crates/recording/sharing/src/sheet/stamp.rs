@@ -45,6 +45,11 @@ impl Seen {
         Ok(cells.changed(VERSION, parse)?.unwrap_or(Self::Unknown))
     }
 
+    /// Whether the row is certainly newer than a record.
+    pub(super) fn includes(self, leaf: LeafIndex) -> bool {
+        matches!(self, Self::UpTo(seen) if seen >= leaf)
+    }
+
     /// Whether the row is certainly older than a record.
     pub(super) fn precedes(self, leaf: LeafIndex) -> bool {
         matches!(self, Self::UpTo(seen) if seen < leaf) || self == Self::Nothing
