@@ -71,6 +71,7 @@ fn a_row_amends_the_grant_with_its_start_and_doubles_no_other() {
         );
     }
 
+    clerk.import(&clerk.grants().replace(",open,", ",2098-12-31,"), "--yes").expect_code(0);
     for second in ["audit", "\"audit,aid\""] {
         clerk
             .import(&grants(&format!("care,2026-01-01,2099-12-31\n{second},2026-01-01,")), WRITE)
@@ -166,4 +167,54 @@ fn a_resumed_grant_is_not_suspended_again_but_can_be_revoked() {
 
     import("撤销").expect_code(0);
     assert_has(&clerk.grants(), ",revoked,");
+}
+
+#[test]
+fn a_row_replaces_no_value_of_an_entry_that_a_colleague_set() {
+    let clerk = with(CATALOGUE);
+    let row = |cells: &str| format!("title,condition,personal,item,published\n{cells},name,2025/3/4\n");
+
+    clerk.ok("catalogue publish deeds --title deeds --sharing not-shared --condition secret --item name");
+    let mapped = clerk.import(&row("deeds,secret,false"), WRITE);
+    let unversioned = format!("{}\ndeeds,,,,deeds,secret,name,,,\n", super::CATALOGUE);
+
+    for import in [mapped, clerk.import(&unversioned, "--yes")] {
+        let stderr = import.expect_code(2).stderr;
+        assert_has(&stderr, "line 2: conflict: ");
+        assert_has(&stderr, "would undo its `sharing`. The ledger has \"not shared\"");
+    }
+
+    // A sheet's later change of another value does not make this one the sheet's.
+    clerk.import(&clerk.ok("catalogue list -o csv").replace(",secret,", ",sealed,"), "--yes").expect_code(0);
+    assert_has(&clerk.import(&row("deeds,sealed,false"), WRITE).expect_code(2).stderr, "undo its `sharing`");
+
+    clerk.import(&row("plots,first,false"), WRITE).expect_code(0);
+    clerk.import(&row("plots,second,false"), WRITE).expect_code(0);
+    clerk.ok("catalogue update plots --condition third");
+    assert_has(
+        &clerk.import(&row("plots,fourth,false"), WRITE).expect_code(2).stderr,
+        "undo its `condition`",
+    );
+    clerk.import(&row("plots,third,true"), WRITE).expect_code(0);
+}
+
+#[test]
+fn a_row_replaces_no_term_of_a_grant_that_a_colleague_set() {
+    let clerk = with(GRANTS);
+    let assert_conflict = |row: &str| {
+        let before = clerk.grants();
+
+        assert_has(&clerk.import(&grants(row), WRITE).expect_code(2).stderr, "would undo its `to`");
+        assert_eq!(clerk.grants(), before);
+    };
+
+    clerk.ok("authorisation grant --to bozhou --data-set births --purpose care --from 2026-01-01 --until 2097-12-31");
+    assert_conflict("care,2026-01-01,");
+    assert_conflict("care,2026-01-01,2026-06-30");
+
+    clerk.import(&clerk.grants().replace("2097-12-31T16:00:00.000Z", "2096-12-31"), "--yes").expect_code(0);
+    clerk.import(&grants("care,2026-01-01,2095-12-31"), WRITE).expect_code(0);
+
+    clerk.ok("authorisation amend --to bozhou --data-set births --until 2094-12-31");
+    assert_conflict("care,2026-01-01,2099-12-31");
 }

@@ -5,13 +5,13 @@ mod row;
 use std::collections::HashMap;
 
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{CataloguePublished, CatalogueUpdated};
+use muniment_core::v1::{Actor, CataloguePublished, CatalogueUpdated};
 
 use self::row::EntryRow;
 pub use self::row::{COLUMNS, listed, mapped};
 use super::cells::Cells;
 use super::stamp::Seen;
-use super::undoing::ensure_undoes_nothing;
+use super::undoing::{Wanted, ensure_undoes_nothing};
 use super::{Planned, Row, Verdict};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::catalogue::{Description, Entry, EntryState, full_codes};
@@ -113,7 +113,7 @@ impl Sharing<'_> {
             (false, true) => self.withdraw_entry(known, reason).await?,
             (false, false) if wanted == known.current => return Ok(Planned::default()),
             (false, false) => {
-                self.ensure_follows(known, &wanted, Seen::of(&cells)?)?;
+                self.ensure_follows(known, &wanted, Seen::of(&cells)?, &row.actor())?;
                 self.draft_update(known, wanted).await?
             }
         };
@@ -134,7 +134,13 @@ impl Sharing<'_> {
         self.publish(&entry.data_set, Some(&entry.provider), description).await
     }
 
-    fn ensure_follows(&self, known: &Entry, wanted: &CataloguePublished, seen: Seen) -> Result<()> {
+    fn ensure_follows(
+        &self,
+        known: &Entry,
+        wanted: &CataloguePublished,
+        seen: Seen,
+        actor: &Actor,
+    ) -> Result<()> {
         if wanted.provider != known.current.provider {
             return Err(Conflict.because(format!(
                 "the provider of {} is {}, which cannot be changed: correct the row, or give it a new code",
@@ -149,7 +155,9 @@ impl Sharing<'_> {
             | Body::CatalogueUpdated(CatalogueUpdated { entry: Some(entry) }) => Some((found, cells(entry))),
             _ => None,
         });
-        ensure_undoes_nothing(COLUMNS, &Vec::from_iter(versions), (&cells(wanted), seen), "catalogue update")
+
+        let wanted = Wanted { cells: cells(wanted), seen, actor };
+        ensure_undoes_nothing(COLUMNS, &Vec::from_iter(versions), &wanted, "catalogue update")
     }
 }
 

@@ -18,7 +18,7 @@ use self::pairing::{Pairing, pair};
 use self::recorded::{Recorded, is_suspended};
 pub use self::row::{COLUMNS, WITHHELD, listed, mapped};
 use self::row::{GrantRow, RowReader, State};
-use super::undoing::ensure_undoes_nothing;
+use super::undoing::{Wanted, ensure_undoes_nothing};
 use super::{Planned, Row, Verdict, refused};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::grant::{Grant, Step, terms_in};
@@ -190,7 +190,7 @@ impl<'a> Planner<'a> {
         ensure_undoes_nothing(
             COLUMNS,
             &versions,
-            (&cells(&wanted), row.seen),
+            &Wanted { cells: cells(&wanted), seen: row.seen, actor: &row.actor },
             &format!("authorisation amend {}", grant.leaf()),
         )?;
 

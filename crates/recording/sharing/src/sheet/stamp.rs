@@ -49,9 +49,4 @@ impl Seen {
     pub(super) fn includes(self, leaf: LeafIndex) -> bool {
         matches!(self, Self::UpTo(seen) if seen >= leaf)
     }
-
-    /// Whether the row is certainly older than a record.
-    pub(super) fn precedes(self, leaf: LeafIndex) -> bool {
-        matches!(self, Self::UpTo(seen) if seen < leaf) || self == Self::Nothing
-    }
 }

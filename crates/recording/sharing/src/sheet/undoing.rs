@@ -1,9 +1,11 @@
-//! Finds the row that is older than a change to its entry or grant.
+//! Finds the row that may be older than a value of its entry or grant.
 
 use muniment_client::LedgerRecord;
+use muniment_core::v1::Actor;
 use muniment_reader::words::time;
 
 use super::cells::{JOINER, unguarded};
+use super::own_actor;
 use super::stamp::Seen;
 use crate::RefusalKind::Conflict;
 use crate::Result;
@@ -11,35 +13,27 @@ use crate::Result;
 /// A record that states an entry or a grant's terms, with the cells that a list would have for it.
 pub(super) type Version<'a> = (&'a LedgerRecord, Vec<String>);
 
-/// Fails if `wanted` would replace a value that its author may not have seen. `command` can make that change.
+/// What a row asks for, and who asks.
+pub(super) struct Wanted<'a> {
+    /// The cells that a list would then have.
+    pub(super) cells: Vec<String>,
+    pub(super) seen: Seen,
+    pub(super) actor: &'a Actor,
+}
+
+/// Fails if a row would replace a value that its author may not have seen. `command` can make that change.
 pub(super) fn ensure_undoes_nothing(
     columns: &[&str],
     versions: &[Version<'_>],
-    (wanted, seen): (&[String], Seen),
+    wanted: &Wanted<'_>,
     command: &str,
 ) -> Result<()> {
-    let [(first, _), ..] = versions else { return Ok(()) };
-    let (_, current) = &versions[versions.len() - 1];
+    let Some((_, current)) = versions.last() else { return Ok(()) };
 
-    for (at, column) in
-        columns[..wanted.len()].iter().enumerate().filter(|(at, _)| wanted[*at] != current[*at])
-    {
-        // A row of unknown age may be from any time at which the ledger had one of its values.
-        let present = values(column, &current[at]);
-        let regained =
-            Vec::from_iter(values(column, &wanted[at]).into_iter().filter(|value| !present.contains(value)));
-        let is_restored = |earlier: &String| {
-            *earlier == wanted[at] || values(column, earlier).iter().any(|value| regained.contains(value))
-        };
-        let is_unseen = |[(_, earlier), (found, _)]: &&[Version<'_>; 2]| {
-            seen.precedes(found.leaf) || seen == Seen::Unknown && is_restored(&earlier[at])
-        };
+    for at in (0..wanted.cells.len()).filter(|at| wanted.cells[*at] != current[*at]) {
+        let column = columns[at];
 
-        let mut changes =
-            versions.array_windows().rev().filter(|[before, after]| before.1[at] != after.1[at]);
-        let unseen = changes.find(is_unseen).map(|[_, (found, _)]| found);
-
-        if let Some(found) = unseen.or(seen.precedes(first.leaf).then_some(first)) {
+        if let Some(found) = unseen(column, at, versions, wanted) {
             return Err(Conflict.because(format!(
                 "the row may be older than leaf {} of {}, and would undo its `{column}`. The ledger has {:?}: put that \
                  in the row. To change it, edit a fresh list, or run `muniment {command}`",
@@ -50,6 +44,43 @@ pub(super) fn ensure_undoes_nothing(
         }
     }
     Ok(())
+}
+
+/// The record that gave a column its present value, if the row's author may not have seen that value.
+fn unseen<'a>(
+    column: &str,
+    at: usize,
+    versions: &[Version<'a>],
+    wanted: &Wanted<'_>,
+) -> Option<&'a LedgerRecord> {
+    let (_, current) = versions.last()?;
+    let since =
+        versions.iter().rposition(|(_, cells)| cells[at] != current[at]).map_or(0, |before| before + 1);
+    let (setter, _) = versions[since];
+
+    if wanted.seen != Seen::Unknown {
+        return (!wanted.seen.includes(setter.leaf)).then_some(setter);
+    }
+
+    // A row of unknown age can only be trusted to know what sheets have written.
+    let is_from_sheet = is_imported_by(setter, wanted.actor) || is_imported_by(setter, &own_actor());
+
+    // It may be from any time at which the ledger had one of its values.
+    let present = values(column, &current[at]);
+    let mut regained = values(column, &wanted.cells[at]);
+    regained.retain(|value| !present.contains(value));
+    let is_restored = versions[..since].iter().any(|(_, earlier)| {
+        earlier[at] == wanted.cells[at]
+            || values(column, &earlier[at]).iter().any(|value| regained.contains(value))
+    });
+
+    (!is_from_sheet || is_restored).then_some(setter)
+}
+
+/// Whether a sheet with this actor made a record. Imports of release 0.5.0 wrote to a stream, with no default actor.
+pub(super) fn is_imported_by(found: &LedgerRecord, actor: &Actor) -> bool {
+    let Some(record) = &found.record else { return false };
+    record.actor.as_ref().map_or(record.stream.is_some(), |own| own == actor)
 }
 
 fn values(column: &str, cell: &str) -> Vec<String> {

@@ -9,6 +9,7 @@ use super::recorded::{Recorded, is_suspended};
 use super::row::{GrantRow, State};
 use crate::grant::Grant;
 use crate::sheet::stamp::Seen;
+use crate::sheet::undoing::is_imported_by;
 
 pub(super) enum Pairing {
     /// A position in [`Recorded::grants`].
@@ -124,7 +125,7 @@ impl Pairs<'_> {
         );
         let are_all_stopped = related.iter().copied().filter(is_unlisted).count() == stopped.len();
 
-        related.retain(|position| is_imported_like(self.grant(*position), row));
+        related.retain(|position| is_imported_by(&self.grant(*position).dossier.first, &row.actor));
         if stopped.is_empty() || are_all_stopped { related } else { Vec::new() }
     }
 
@@ -160,12 +161,6 @@ impl Pairs<'_> {
              list, or run `muniment authorisation amend {leaf}`. For a further grant, also list grant {leaf} as it is"
         ))
     }
-}
-
-/// Imports of release 0.5.0 wrote grants to a stream.
-fn is_imported_like(grant: &Grant, row: &GrantRow) -> bool {
-    let first = grant.dossier.first.record.as_ref();
-    first.is_some_and(|record| record.stream.is_some() || record.actor.as_ref() == Some(&row.actor))
 }
 
 /// Whether a grant is suspended, or has a revocation.
