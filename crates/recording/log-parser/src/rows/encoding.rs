@@ -62,7 +62,7 @@ impl Rows {
         self.is_in_other_stream() || self.matches_remark()
     }
 
-    /// As [`Self::record`], for a row with invalid bytes.
+    /// Returns the record of a row with invalid bytes, or `None` if the mapping does not select the row.
     pub(super) fn garbled_record(&mut self) -> Result<Option<Reading>, Fault> {
         let undecodable = (None, self.encoding_fault());
         let Ok(fields) = self.fields() else { return Err(undecodable) };
