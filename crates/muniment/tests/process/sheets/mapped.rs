@@ -33,6 +33,7 @@ condition = { field = "condition" }
 personal_data = { field = "personal" }
 items = { field = "item" }
 "#;
+const STATUS: &str = r#"status = { field = "status", values = { "有效" = "valid", "暂停" = "suspended", "撤销" = "revoked" } }"#;
 const WRITE: &str = "--mapping mapping.toml --yes";
 
 fn with(mapping: &str) -> Clerk {
@@ -70,6 +71,7 @@ fn a_row_amends_the_grant_with_its_start_and_doubles_no_other() {
         );
     }
 
+    clerk.import(&clerk.grants().replace(",open,", ",2098-12-31,"), "--yes").expect_code(0);
     for second in ["audit", "\"audit,aid\""] {
         clerk
             .import(&grants(&format!("care,2026-01-01,2099-12-31\n{second},2026-01-01,")), WRITE)
@@ -104,8 +106,7 @@ fn a_limit_is_never_lost_or_shortened() {
 
 #[test]
 fn a_status_suspends_and_revokes() {
-    let status = r#"status = { field = "status", values = { "有效" = "valid", "暂停" = "suspended", "撤销" = "revoked" } }"#;
-    let clerk = with(&format!("{GRANTS}{status}\nreason = {{ field = \"why\" }}\n"));
+    let clerk = with(&format!("{GRANTS}{STATUS}\nreason = {{ field = \"why\" }}\n"));
     let import =
         |end: &str| clerk.import(&format!("purposes,from,until,status,why\ncare,2026-01-01,,{end}\n"), WRITE);
 
@@ -141,4 +142,79 @@ fn a_catalogue_takes_ordinary_cells_and_a_row_for_each_item() {
         clerk.import(&sheet(&format!("deeds,x,true,{item},2025/3/4\n")), WRITE).expect_code(0);
     }
     assert_has(&clerk.ok("catalogue show deeds"), "address, name");
+}
+
+#[test]
+fn a_resumed_grant_is_not_suspended_again_but_can_be_revoked() {
+    let clerk = with(&format!("{GRANTS}{STATUS}\n"));
+    let import = |status: &str| {
+        clerk.import(&format!("purposes,from,until,status\ncare,2026-01-01,,{status}\n"), WRITE)
+    };
+    let resume = || clerk.ok("authorisation resume --to bozhou --data-set births");
+
+    import("有效").expect_code(0);
+    import("暂停").expect_code(0);
+    resume();
+
+    let stderr = import("暂停").expect_code(2).stderr;
+    assert_has(&stderr, "line 2: conflict: the row may be older than the resumption");
+    assert_has(&stderr, "muniment authorisation suspend");
+    assert_eq!(clerk.flags("--purpose care"), json!([]));
+
+    clerk.import(&clerk.grants().replace("in force", "suspended"), "--yes").expect_code(0);
+    assert_has(&clerk.grants(), ",suspended,");
+    resume();
+
+    import("撤销").expect_code(0);
+    assert_has(&clerk.grants(), ",revoked,");
+}
+
+#[test]
+fn a_row_replaces_no_value_of_an_entry_that_a_colleague_set() {
+    let clerk = with(CATALOGUE);
+    let row = |cells: &str| format!("title,condition,personal,item,published\n{cells},name,2025/3/4\n");
+
+    clerk.ok("catalogue publish deeds --title deeds --sharing not-shared --condition secret --item name");
+    let mapped = clerk.import(&row("deeds,secret,false"), WRITE);
+    let unversioned = format!("{}\ndeeds,,,,deeds,secret,name,,,\n", super::CATALOGUE);
+
+    for import in [mapped, clerk.import(&unversioned, "--yes")] {
+        let stderr = import.expect_code(2).stderr;
+        assert_has(&stderr, "line 2: conflict: ");
+        assert_has(&stderr, "would undo its `sharing`. The ledger has \"not shared\"");
+    }
+
+    // A sheet's later change of another value does not make this one the sheet's.
+    clerk.import(&clerk.ok("catalogue list -o csv").replace(",secret,", ",sealed,"), "--yes").expect_code(0);
+    assert_has(&clerk.import(&row("deeds,sealed,false"), WRITE).expect_code(2).stderr, "undo its `sharing`");
+
+    clerk.import(&row("plots,first,false"), WRITE).expect_code(0);
+    clerk.import(&row("plots,second,false"), WRITE).expect_code(0);
+    clerk.ok("catalogue update plots --condition third");
+    assert_has(
+        &clerk.import(&row("plots,fourth,false"), WRITE).expect_code(2).stderr,
+        "undo its `condition`",
+    );
+    clerk.import(&row("plots,third,true"), WRITE).expect_code(0);
+}
+
+#[test]
+fn a_row_replaces_no_term_of_a_grant_that_a_colleague_set() {
+    let clerk = with(GRANTS);
+    let assert_conflict = |row: &str| {
+        let before = clerk.grants();
+
+        assert_has(&clerk.import(&grants(row), WRITE).expect_code(2).stderr, "would undo its `to`");
+        assert_eq!(clerk.grants(), before);
+    };
+
+    clerk.ok("authorisation grant --to bozhou --data-set births --purpose care --from 2026-01-01 --until 2097-12-31");
+    assert_conflict("care,2026-01-01,");
+    assert_conflict("care,2026-01-01,2026-06-30");
+
+    clerk.import(&clerk.grants().replace("2097-12-31T16:00:00.000Z", "2096-12-31"), "--yes").expect_code(0);
+    clerk.import(&grants("care,2026-01-01,2095-12-31"), WRITE).expect_code(0);
+
+    clerk.ok("authorisation amend --to bozhou --data-set births --until 2094-12-31");
+    assert_conflict("care,2026-01-01,2099-12-31");
 }
