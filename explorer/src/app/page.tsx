@@ -1,98 +1,32 @@
 // Which page a route shows.
 
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 
 import { SHELL_TEXT } from "../text/shell";
 import { Title } from "../ui/layout";
 import { useText } from "../ui/preferences";
-import { ApplicationsPage } from "./applications/list";
-import { ApplicationPage } from "./applications/page";
-import { CasePage } from "./cases/case-page";
-import { CasesPage } from "./cases/page";
-import { DataSetPage } from "./catalogue/data-set";
-import { CataloguePage } from "./catalogue/page";
-import { SignedInPage } from "./console/login";
-import { FindingsPage } from "./findings/page";
-import { hasSelection } from "./findings/selection";
-import { GrantsPage } from "./grants/list";
-import { GrantPage } from "./grants/page";
+import { useLoad } from "../ui/use-load";
+import { callLocal } from "./data/api";
 import { HomePage } from "./home/page";
-import { InboxPage } from "./inbox/page";
-import { LedgerPage } from "./ledger/page";
-import { LicencesPage } from "./licences/check";
-import { LicencePage } from "./licences/page";
-import { RecordPage } from "./pages/record";
-import { PersonPage } from "./person/page";
-import { ProposalsPage } from "./proposals/page";
-import { EffectivenessPage } from "./reports/effectiveness";
-import { ReportPage } from "./reports/page";
-import { ReviewPage } from "./review/page";
-import { parseLeafIndex } from "./route";
+import { Loaded } from "./loaded";
+import type * as OtherPages from "./other-pages";
 import type { Route } from "./route";
-import { SearchPage } from "./search/page";
 
-function pageOf({ page, subject, params }: Route): JSX.Element | undefined {
-  const index = parseLeafIndex(subject);
+let otherPages: typeof OtherPages | undefined;
 
-  switch (page) {
-    case "":
-      return <HomePage params={params} />;
-    case "inbox":
-      return <InboxPage params={params} />;
-    case "findings":
-      return hasSelection(params) ? <FindingsPage params={params} /> : <ReportPage params={params} />;
-    case "cases":
-      return <CasesPage params={params} />;
-    case "catalogue":
-      return <CataloguePage params={params} />;
-    case "data-set":
-      return subject ? <DataSetPage code={subject} /> : undefined;
-    case "grants":
-      return <GrantsPage side="provider" params={params} />;
-    case "held-grants":
-      return <GrantsPage side="consumer" params={params} />;
-    case "applications":
-      return <ApplicationsPage params={params} />;
-    case "review":
-      return <ReviewPage params={params} />;
-    case "licences":
-      return <LicencesPage />;
-    case "licence":
-      return subject ? <LicencePage number={subject} issuer={params.get("issuer")} /> : undefined;
-    case "person":
-      return <PersonPage />;
-    case "report":
-      return <ReportPage params={params} isMonthly />;
-    case "reconciliation":
-      return <ReportPage params={params} />;
-    case "effectiveness":
-      return <EffectivenessPage params={params} />;
-    case "ledger":
-      return <LedgerPage />;
-    case "search":
-      return <SearchPage params={params} />;
-    case "proposals":
-      return <ProposalsPage />;
-    case "signed-in":
-      return <SignedInPage />;
+async function fetchOtherPages(signal: AbortSignal): Promise<void> {
+  try {
+    otherPages = await import("./other-pages");
+  } catch (error) {
+    // An import does not say why it failed. A call does, for example if the session has ended.
+    await callLocal("context", {}, signal);
+    throw error;
   }
-  if (index === undefined) return undefined;
-
-  switch (page) {
-    case "record":
-      return <RecordPage index={index} />;
-    case "case":
-      return <CasePage index={index} />;
-    case "application":
-      return <ApplicationPage leaf={Number(index)} />;
-    case "authorisation":
-      return <GrantPage index={index} params={params} />;
-  }
-  return undefined;
 }
 
-export function Page({ route }: { route: Route }): JSX.Element {
+/** Moves the focus to a page that was navigated to. */
+function Visited({ route, children }: { route: Route; children: ComponentChildren }): JSX.Element {
   const text = useText(SHELL_TEXT);
 
   useLayoutEffect(() => {
@@ -101,5 +35,24 @@ export function Page({ route }: { route: Route }): JSX.Element {
     (document.querySelector<HTMLElement>("[data-result]") ?? document.querySelector("h1"))?.focus();
   }, []);
 
-  return pageOf(route) ?? <Title text={text.noPage}>{text.noPageDetail}</Title>;
+  return <>{children ?? <Title text={text.noPage}>{text.noPageDetail}</Title>}</>;
+}
+
+function OtherPage({ route }: { route: Route }): JSX.Element {
+  const load = useLoad(fetchOtherPages);
+  if (otherPages) return <Visited route={route}>{otherPages.pageOf(route)}</Visited>;
+
+  // A browser may remember a failed import, and an upgraded server has other scripts.
+  const retry = (): void => location.reload();
+  return <Loaded load={load.state === "failed" ? { ...load, retry } : load}>{() => null}</Loaded>;
+}
+
+export function Page({ route }: { route: Route }): JSX.Element {
+  if (route.page !== "") return <OtherPage route={route} />;
+
+  return (
+    <Visited route={route}>
+      <HomePage params={route.params} />
+    </Visited>
+  );
 }

@@ -71,6 +71,23 @@ test("Home loads within 200 KiB, and counts what the commands list", async ({ pa
   expect(await transferredBytes(page)).toBeLessThanOrEqual(200 * 1024);
 });
 
+test("a page whose script cannot be fetched says why, and loads at the next try", async ({
+  page,
+  open,
+  sample,
+}) => {
+  await open("", await sample.ledger.explore("hefei"));
+  await settled(page);
+
+  await page.route("**/*", (route) => route.fulfill({ status: 401 }));
+  await goTo(page, "Inbox");
+  await expect(page.getByRole("main")).toContainText("session has ended");
+
+  await page.unrouteAll();
+  await button(page, "Try again").click();
+  await expect(card(page, "By due date")).toBeVisible();
+});
+
 test("a bureau's own use of a revoked licence is not called the issuer's report", async ({
   page,
   open,

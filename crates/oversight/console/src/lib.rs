@@ -17,7 +17,8 @@
 //!
 //! The sources are in `explorer/`. Its verifier (`src/verifier/`) is written in TypeScript from the data format.
 //! That makes it a check on the specification, and avoids a WebAssembly toolchain. The built files are committed
-//! in this crate's `assets/`, so that building Muniment needs no Node.js.
+//! in this crate's `assets/`, so that building Muniment needs no Node.js. Home loads without the other pages, which
+//! the browser fetches together when it first needs one.
 //!
 //! The page's types for the JSON are generated from the structs that write it, by the test in `tests.rs`.
 //!

@@ -9,16 +9,18 @@ export const CASE_STATES = ["overdue", "open", "answered", "closed"] as const;
 /** A case in one line. A finding has its case as it stands for that one record, and so lacks the rest. */
 export interface CaseSummary extends CaseMark {
   readonly isPrivate?: boolean;
+  readonly isAnsweredLate?: boolean;
   readonly effect?: Pick<Case, "void_for"> & Pick<Closing, "decides" | "replaced">;
 }
 
-export function summaryOf({ leaf, state, closing, bureau, void_for }: Case): CaseSummary {
+export function summaryOf({ leaf, state, closing, bureau, void_for, answered_late }: Case): CaseSummary {
   return {
     leaf,
     state,
     outcome: closing?.outcome ?? null,
     only_a_claim: closing?.only_a_claim ?? null,
     isPrivate: bureau === null,
+    isAnsweredLate: answered_late,
     ...(closing && { effect: { void_for, decides: closing.decides, replaced: closing.replaced } }),
   };
 }

@@ -45,8 +45,12 @@ export function useCaseWords(): Words {
 
     return [text.closed(text.outcomes[outcome]), ...(effect ? limits(effect) : [])].join(text.semicolon);
   };
+  const withLateness = (summary: CaseSummary): string => {
+    if (!summary.isAnsweredLate) return plainState(summary);
+    return summary.state === "answered" ? text.answeredLate : plainState(summary) + text.wasAnsweredLate;
+  };
   const state = (summary: CaseSummary): string =>
-    plainState(summary) + (summary.isPrivate ? text.isPrivate : "");
+    withLateness(summary) + (summary.isPrivate ? text.isPrivate : "");
   return {
     reply,
     wholeReply: (each) => text.wholeReply(reply(each), each.leaf, each.text),
