@@ -1,6 +1,6 @@
 // Deadlines and last days as time passes. The explorers' clocks are moved, and the ledger's is not.
 
-import { appoint, link } from "../support/office";
+import { appoint, link, settled } from "../support/office";
 import { button, claim, claimsAgainst } from "../support/writes";
 import { card, expect, test } from "./fixtures";
 
@@ -21,6 +21,7 @@ test("a supervisor sees replies become overdue, and a grantee its last day draw 
 
   await run("hefei", "catalogue publish roads --title Roads");
   await run("hefei", `authorisation grant --to bozhou --data-set roads --until ${dayIn(40)}`);
+  await run("bozhou", "access record --data-set roads --exchange first");
   await run("hefei", `recall issue --to bozhou --due ${dayIn(10)} --reason Ended`);
   await run("bozhou", "application submit --data-set roads --purpose care");
   await run("bozhou", "objection raise --data-set roads --ground Gaps");
@@ -50,7 +51,11 @@ test("a supervisor sees replies become overdue, and a grantee its last day draw 
     late.getByRole("row", { name: new RegExp(`^${bureau}`, "i") }).locator(".number");
   const atRisk = card(page, "Grants to us that are or will soon be unusable");
 
-  await open("inbox", await ledger.explore("wuhu"));
+  const today = await ledger.explore("wuhu");
+  await open(`case/${missed}`, today);
+  await expect(page.locator(".cases .actions .status")).toHaveText("Answered late");
+
+  await open("inbox", today);
   await expect(counts("hefei")).toHaveText(["2", "0", "0", "0"]);
   await expect(counts("bozhou")).toHaveText(["2", "0", "1", "0"]);
   await expect(link(card(page, "By due date"), /^Case to decide, answered late/)).toBeVisible();
@@ -85,4 +90,34 @@ test("a supervisor sees replies become overdue, and a grantee its last day draw 
   await expect(card(page, "What waits for us")).toContainText("1 grant to us, unusable now or soon");
   await open("inbox", bozhou);
   await expect(atRisk).toContainText("Last day is near");
+});
+
+test("a rival's recall of an unused grant and its misaddressed objection never become overdue", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger();
+  const run = (line: string) => ledger.run("bozhou", ...line.split(" "));
+  await appoint(ledger, 3, ["hefei", "bozhou"]);
+
+  await run("catalogue publish ports --title Ports");
+  await run("authorisation grant --to hefei --data-set ports");
+  await run(`recall issue --to hefei --due ${dayIn(2)} --reason Ended`);
+  await ledger.submit("bozhou", {
+    objection_raised: { provider: "bureau:hefei", data_set: "dataset:ports" },
+  });
+
+  await page.clock.setSystemTime(Date.now() + 20 * DAY_MS);
+  const wuhu = await ledger.exploreLater("wuhu", 20);
+
+  for (const route of ["inbox", "report"]) {
+    await open(route, wuhu);
+    await settled(page);
+
+    const counts = card(page, "Who is late")
+      .getByRole("row", { name: /^hefei/i })
+      .locator(".number");
+    await expect(counts).toHaveText(["2", "0", "0", "0"]);
+  }
 });

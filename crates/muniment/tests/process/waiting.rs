@@ -203,9 +203,13 @@ fn an_objection_waits_for_its_provider_and_cannot_set_the_deadline() {
         ledger.submit("wuhu", &fact("objection_raised", body))["leaf"].clone()
     });
 
-    assert_eq!(waiting(ledger, "hefei", "leaf"), json!([dated, plain, backdated, foreign, about_leaf]));
+    assert_eq!(waiting(ledger, "hefei", "leaf"), json!([dated, plain, backdated, about_leaf, foreign]));
     for (line, days) in [("waiting", 10), ("waiting --objection-days 3", 3)] {
-        for row in result(ledger, "hefei", line).as_array().unwrap() {
+        let rows = result(ledger, "hefei", line);
+        let (misaddressed, owed) = rows.as_array().unwrap().split_last().unwrap();
+
+        assert_eq!(misaddressed["due_day"], Value::Null);
+        for row in owed {
             assert_eq!(row["state"], "open");
             assert_due_in_weekdays(row, days);
         }
@@ -440,12 +444,7 @@ fn the_holder_and_its_watcher_learn_what_else_makes_a_grant_unusable() {
 
 #[test]
 fn a_supervisor_sees_what_other_bureaus_owe_and_what_they_answered_late() {
-    let ledger = &Ledger::start();
-    let wuhu = json!({"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_SUPERVISOR"]});
-    for context in ["hefei-admin", "bozhou-admin"] {
-        ledger.submit(context, &fact("bureau_updated", wuhu.clone()));
-    }
-
+    let ledger = &supervised();
     write(ledger, "hefei", "catalogue publish roads --title Roads");
     write(ledger, "bozhou", "application submit --data-set roads --purpose prompt");
     let grant = write(ledger, "hefei", "application approve --applicant bozhou");
@@ -484,6 +483,166 @@ fn a_supervisor_sees_what_other_bureaus_owe_and_what_they_answered_late() {
 
     let sheet = run(ledger, "wuhu", "waiting --all -o csv").expect_code(0).stdout;
     assert!(sheet.contains("owed_by,ended,due,state,") && sheet.contains(",answered late,case,"), "{sheet}");
+}
+
+/// A ledger that Wuhu supervises.
+fn supervised() -> Ledger {
+    let ledger = Ledger::start();
+    let wuhu = json!({"number": 3, "name": "Wuhu", "region": "gbt2260:340200", "roles": ["ROLE_SUPERVISOR"]});
+
+    for context in ["hefei-admin", "bozhou-admin"] {
+        ledger.submit(context, &fact("bureau_updated", wuhu.clone()));
+    }
+    ledger
+}
+
+fn submit_fact(ledger: &Ledger, bureau: &str, kind: &str, body: Value) -> u64 {
+    ledger.submit(bureau, &fact(kind, body))["leaf"].as_u64().unwrap()
+}
+
+fn assign_to_hefei(ledger: &Ledger, name: &str) {
+    let proposal = write(ledger, "hefei-admin", &format!("party add hefei {name}"));
+    write(ledger, "wuhu-admin", &format!("proposal approve {proposal}"));
+}
+
+/// Only these replies of Hefei's can become overdue, in its own list and in the supervisor's.
+#[track_caller]
+fn assert_deadlines(ledger: &Ledger, expected: &[u64]) {
+    for (reader, line) in [("hefei", "waiting"), ("wuhu", "waiting --bureau hefei")] {
+        let rows = result(ledger, reader, line);
+        let dated = rows.as_array().unwrap().iter().filter(|row| !row["due_day"].is_null());
+
+        let mut leaves = Vec::from_iter(dated.map(|row| row["leaf"].as_u64().unwrap()));
+        leaves.sort_unstable();
+        assert_eq!(leaves, expected, "{reader}: {rows}");
+    }
+}
+
+#[test]
+fn a_recall_has_a_deadline_only_if_the_grantee_asked_for_the_data_or_reported_getting_it() {
+    let ledger = &supervised();
+    let grant = |code: &str| {
+        write(ledger, "bozhou", &format!("catalogue publish {code} --title {code}"));
+        write(ledger, "bozhou", &format!("authorisation grant --to hefei --data-set {code}"))
+    };
+    let recall = |grant: u64| {
+        write(ledger, "bozhou", &format!("recall issue {grant} --due 2099-06-30 --reason Ended"))
+    };
+
+    let transfer = |code: &str, grant: Option<u64>| {
+        json!({
+            "exchange": code, "provider": "bureau:bozhou", "consumer": "bureau:hefei",
+            "data_set": format!("dataset:{code}"), "authorisation": grant.map(|index| json!({"index": index})),
+        })
+    };
+    let digest = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
+    let deliver = |code: &str, grant: u64| {
+        let mut body = transfer(code, Some(grant));
+        body["digest"] = json!(digest);
+        submit_fact(ledger, "bozhou", "data_delivered", body);
+    };
+    let access = |bureau: &str, mut body: Value, outcome: &str| {
+        body["side"] = json!(if bureau == "hefei" { "SIDE_CONSUMER" } else { "SIDE_PROVIDER" });
+        body["outcome"] = json!(outcome);
+        submit_fact(ledger, bureau, "access_executed", body);
+    };
+
+    let [unused, claimed, refused, used_later] = ["unused", "claimed", "refused", "later"].map(grant);
+    access("bozhou", transfer("claimed", Some(claimed)), "OUTCOME_SUCCEEDED");
+    deliver("claimed", claimed);
+    access("hefei", transfer("refused", Some(refused)), "OUTCOME_REFUSED");
+
+    let [used, uncited, delivered] = ["used", "uncited", "delivered"].map(grant);
+    access("hefei", transfer("used", Some(used)), "OUTCOME_SUCCEEDED");
+    access("hefei", transfer("uncited", None), "OUTCOME_SUCCEEDED");
+    access("bozhou", transfer("uncited", Some(uncited)), "OUTCOME_SUCCEEDED");
+    deliver("delivered", delivered);
+    let acknowledged = json!({"exchange": "delivered", "provider": "bureau:bozhou", "consumer": "bureau:hefei", "digest": digest});
+    submit_fact(ledger, "hefei", "delivery_acknowledged", acknowledged);
+
+    // The grantor files real exchanges under a grant that they were not about.
+    for code in ["used", "uncited"] {
+        deliver(code, claimed);
+    }
+
+    write(ledger, "bozhou", "catalogue publish asked --title Asked");
+    write(ledger, "hefei", "application submit --data-set asked --purpose care");
+    let asked = write(ledger, "bozhou", "application approve --applicant hefei");
+
+    // The grantor applies itself, in a name that Hefei gets later.
+    let application = json!({
+        "applicant": "org:clinic", "data_sets": ["dataset:asked"], "purposes": ["care"], "period": {"from_ms": 1},
+    });
+    let application = submit_fact(ledger, "bozhou", "sharing_applied", application);
+    let feigned = write(ledger, "bozhou", &format!("application approve {application}"));
+    assign_to_hefei(ledger, "org:clinic");
+
+    let undated = [unused, claimed, refused, used_later, feigned].map(recall);
+    let owed = [used, uncited, delivered, asked].map(recall);
+    access("hefei", transfer("later", Some(used_later)), "OUTCOME_SUCCEEDED");
+
+    assert_deadlines(ledger, &owed);
+    let listed = waiting(ledger, "hefei", "leaf");
+    assert!(undated.iter().all(|leaf| listed.as_array().unwrap().contains(&json!(leaf))), "{listed}");
+}
+
+#[test]
+fn an_objection_has_a_deadline_only_if_its_addressee_provided_the_data() {
+    let ledger = &supervised();
+    let object = |provider: &str, data_set: &str, target: Option<u64>| {
+        let target = target.map(|index| json!({"index": index}));
+        let body = json!({"provider": provider, "data_set": data_set, "target": target});
+        submit_fact(ledger, "bozhou", "objection_raised", body)
+    };
+
+    let own_entry = write(ledger, "hefei", "catalogue publish roads --title Roads");
+    write(ledger, "hefei", "catalogue publish lab --title Lab --provider org:lab --unlisted");
+    let foreign_entry = write(ledger, "bozhou", "catalogue publish ports --title Ports");
+    write(ledger, "bozhou", "catalogue publish planted --title Planted --provider org:lab --unlisted");
+    write(ledger, "bozhou", "authorisation grant --to hefei --data-set ports");
+    let own_use = write(ledger, "hefei", "access record --data-set ports --exchange a");
+
+    for data_set in ["dataset:ports", "dataset:invented", "dataset:future", "dataset:planted"] {
+        object("bureau:hefei", data_set, None);
+    }
+    for target in [foreign_entry, own_use, 1_000_000] {
+        object("bureau:hefei", "", Some(target));
+    }
+    object("org:lab", "dataset:lab", None);
+
+    write(ledger, "hefei", "catalogue publish future --title Future");
+    assign_to_hefei(ledger, "org:lab");
+
+    let owed = [
+        object("bureau:hefei", "dataset:roads", None),
+        object("bureau:hefei", "", Some(own_entry)),
+        object("org:lab", "dataset:lab", None),
+    ];
+    assert_deadlines(ledger, &owed);
+}
+
+#[test]
+fn an_application_has_a_deadline_only_if_its_addressee_could_decide_it() {
+    let ledger = &supervised();
+    let apply = |data_sets: &[&str]| {
+        let body = json!({"applicant": "bureau:bozhou", "data_sets": data_sets, "purposes": ["care"], "period": {"from_ms": 1}});
+        submit_fact(ledger, "bozhou", "sharing_applied", body)
+    };
+
+    write(ledger, "hefei", "catalogue publish lab --title Lab --provider org:lab --unlisted");
+    write(ledger, "bozhou", "catalogue publish planted --title Planted --provider org:lab --unlisted");
+    let honest = apply(&["dataset:lab"]);
+    apply(&["dataset:planted"]);
+
+    // The rules let neither publisher decide this one.
+    let mixed = apply(&["dataset:lab", "dataset:planted"]);
+    let refusal = run(ledger, "hefei", &format!("application refuse {mixed} --reason No"));
+    assert!(refusal.stderr.contains("provides through another bureau"), "{}", refusal.stderr);
+    assert_deadlines(ledger, &[honest]);
+    assert_eq!(waiting(ledger, "hefei", "leaf"), json!([honest]));
+
+    assign_to_hefei(ledger, "org:lab");
+    assert_deadlines(ledger, &[honest, apply(&["dataset:planted"])]);
 }
 
 /// The metrics of Bozhou's watcher, once it has read the findings.

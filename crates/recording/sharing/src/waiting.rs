@@ -3,6 +3,7 @@
 
 mod changes;
 mod due;
+mod owed;
 mod replies;
 mod selection;
 mod task;
@@ -71,6 +72,7 @@ impl Sharing<'_> {
         cases: Vec<Task>,
         agenda: &mut dyn Agenda,
     ) -> Result<BTreeSet<YearBasis>> {
+        let owners = &self.owners().await?;
         let calendar = self.calendar().await?;
         let mut calendars = BTreeSet::from([calendar.basis(due::local_day(self.now).year())]);
         let mut add = |task: Task| {
@@ -80,8 +82,8 @@ impl Sharing<'_> {
             agenda.add_task(task, state)
         };
 
-        Box::pin(self.applications_to_decide(selection, &calendar, deadlines, &mut add)).await?;
-        Box::pin(self.objections_to_answer(selection, &calendar, deadlines, &mut add)).await?;
+        Box::pin(self.applications_to_decide(selection, &calendar, deadlines, owners, &mut add)).await?;
+        Box::pin(self.objections_to_answer(selection, &calendar, deadlines, owners, &mut add)).await?;
         Box::pin(self.recalls_to_confirm(selection, &calendar, &mut add)).await?;
         cases.into_iter().try_for_each(add)?;
         Ok(calendars)

@@ -1,12 +1,13 @@
 //! Finds the applications, objections and recalls that need a reply, or that needed one.
 
-use std::collections::{BTreeMap, BTreeSet, btree_map};
+use std::collections::{BTreeMap, btree_map};
 
 use muniment_client::Dossier;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{CatalogueUpdated, ShareClass};
 use muniment_core::{Kind, LeafIndex, RulesVersion, UnixMillis};
 use muniment_proto::v1::ListDossiersRequest;
+use muniment_reader::Owners;
 
 use super::{Deadlines, Due, End, ReplySelection, Task, TaskKind, Topic};
 use crate::application::{Application, State};
@@ -63,6 +64,7 @@ impl Sharing<'_> {
         selection: ReplySelection,
         calendar: &Calendar,
         deadlines: Deadlines,
+        owners: &Owners,
         add: AddTask<'_>,
     ) -> Result<()> {
         let mut histories = BTreeMap::new();
@@ -79,16 +81,17 @@ impl Sharing<'_> {
                     if is_unconditional { deadlines.unconditional_days } else { deadlines.conditional_days };
                 let end = end_of(&application);
 
+                let is_owed = application.is_owed(owners);
+                let has_owner = self.parties.owner(&application.dossier.provider).is_some();
+                let is_received = has_owner || application.is_decidable_by_publisher();
+
                 let Application { terms, dossier, .. } = application;
-                let due = Due::counted(calendar, dossier.first.stub.accepted_at, days);
+                let due = is_owed.then(|| Due::counted(calendar, dossier.first.stub.accepted_at, days));
                 let what = format!("{}, for {}", terms.data_sets.join(", "), terms.purposes.join(", "));
                 let topic =
                     Topic { data_sets: terms.data_sets, text: terms.purposes.join(", "), grant: None };
-                let task = Task { topic, end, ..self.task(TaskKind::Application, &dossier, what, Some(due)) };
+                let task = Task { topic, end, ..self.task(TaskKind::Application, &dossier, what, due) };
 
-                // Only a name's owner can read a confidential record, so no other bureau can be late with it.
-                let is_received =
-                    !dossier.first.stub.confidential || self.parties.owner(&dossier.provider).is_some();
                 if is_received {
                     add(task)?;
                 } else if selection.bureau.is_none() {
@@ -129,13 +132,14 @@ impl Sharing<'_> {
         selection: ReplySelection,
         calendar: &Calendar,
         deadlines: Deadlines,
+        owners: &Owners,
         add: AddTask<'_>,
     ) -> Result<()> {
         let mut pages = self.candidates(Kind::ObjectionRaised, to_provider(selection), selection);
 
         while let Some(page) = pages.next().await? {
             let objections = page.into_iter().map(Objection::of).collect::<Result<Vec<_>>>()?;
-            let doubtful = self.maybe_unanswerable(&objections).await?;
+            let owed = self.owed_objections(&objections, owners).await?;
 
             for objection in &objections {
                 let Objection { raised, dossier } = objection;
@@ -144,42 +148,17 @@ impl Sharing<'_> {
                 task.topic.data_sets.extend(Some(raised.data_set.clone()).filter(|code| !code.is_empty()));
                 task.wanted_by = (raised.due_ms != 0).then_some(UnixMillis(raised.due_ms));
 
-                if doubtful.contains(&dossier.first.leaf) {
-                    task.what.push_str(MAYBE_UNANSWERABLE);
-                } else {
+                // Before version 5, the rules refuse an answer about another bureau's entry.
+                let may_be_refused = self.rules < RulesVersion::LICENCE_TERMS && !raised.data_set.is_empty();
+                if owed.contains(&task.leaf) {
                     task.due = Some(Due::counted(calendar, task.accepted_at, deadlines.objection_days));
+                } else if may_be_refused && !dossier.is_closed {
+                    task.what.push_str(MAYBE_UNANSWERABLE);
                 }
                 add(task)?;
             }
         }
         Ok(())
-    }
-
-    /// The open objections whose answers the rules may refuse.
-    ///
-    /// Before version 5 they do so for another bureau's entry. That is withheld, so it looks like no entry at all.
-    async fn maybe_unanswerable(&self, objections: &[Objection]) -> Result<BTreeSet<LeafIndex>> {
-        let names_data_set =
-            |objection: &&Objection| !objection.dossier.is_closed && !objection.raised.data_set.is_empty();
-        let objections = Vec::from_iter(objections.iter().filter(names_data_set));
-        if objections.is_empty() {
-            return Ok(BTreeSet::new());
-        }
-
-        let rules = Box::pin(self.client.parties(self.freshness)).await?.rules;
-        if rules >= u32::from(RulesVersion::LICENCE_TERMS.0) {
-            return Ok(BTreeSet::new());
-        }
-
-        let codes = BTreeSet::from_iter(objections.iter().map(|objection| objection.raised.data_set.clone()));
-        let entries = self.entries_of(&Vec::from_iter(codes)).await?;
-        let is_of_provider = |Objection { raised, dossier }: &Objection| {
-            let entry = entries.iter().find(|entry| entry.current.data_set == raised.data_set);
-            entry.is_some_and(|entry| entry.dossier.provider_bureau == dossier.provider_bureau)
-        };
-
-        let foreign = objections.into_iter().filter(|objection| !is_of_provider(objection));
-        Ok(foreign.map(|objection| objection.dossier.first.leaf).collect())
     }
 
     pub(super) async fn recalls_to_confirm(
@@ -207,16 +186,22 @@ impl Sharing<'_> {
 
     async fn recall_task(&self, recall: &Recall, calendar: &Calendar) -> Result<Task> {
         let grant = self.recalled_grant(recall).await?;
+        let owed_by = recall.dossier.consumer_bureau.or(recall.dossier.provider_bureau);
+        let is_owed = match grant.as_ref().zip(owed_by) {
+            Some((grant, bureau)) => self.is_recall_owed(recall, grant, bureau).await?,
+            None => false,
+        };
+
         let data_sets = grant.map(|grant| grant.terms().data_sets.clone()).unwrap_or_default();
         let data = if data_sets.is_empty() { "data".to_owned() } else { data_sets.join(", ") };
         let summary = format!("{data} of grant {}: {}", recall.grant, recall.issued.reason);
 
-        let due = Due::stated(calendar, recall.dossier.first.stub.accepted_at, recall.issued.due_ms);
-        let is_put_off = due.as_ref().is_some_and(|due| due.time.is_none());
-        let wanted_by = is_put_off.then_some(UnixMillis(recall.issued.due_ms));
+        let stated_ms = recall.issued.due_ms;
+        let due = Due::stated(calendar, recall.dossier.first.stub.accepted_at, stated_ms).filter(|_| is_owed);
+        let is_deadline = due.as_ref().is_some_and(|due| due.time.is_some());
+        let wanted_by = (stated_ms != 0 && !is_deadline).then_some(UnixMillis(stated_ms));
 
         let topic = Topic { data_sets, text: recall.issued.reason.clone(), grant: Some(recall.grant) };
-        let owed_by = recall.dossier.consumer_bureau.or(recall.dossier.provider_bureau);
         Ok(Task { owed_by, wanted_by, topic, ..self.task(TaskKind::Recall, &recall.dossier, summary, due) })
     }
 

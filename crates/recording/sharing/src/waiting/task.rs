@@ -61,7 +61,7 @@ pub struct Task {
     pub what: String,
     /// The same in parts, for a program that words it itself.
     pub topic: Topic,
-    /// The deadline. A recall may state none, and an objection that may be unanswerable has none.
+    /// The deadline. A recall may state none. There is none either if the duty rests on the sender's word alone.
     pub due: Option<Due>,
     /// A time that the other bureau has stated, but that is not the deadline.
     pub wanted_by: Option<UnixMillis>,
