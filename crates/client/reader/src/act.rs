@@ -83,14 +83,14 @@ impl Act {
         }
     }
 
-    /// The Chinese and English word that must stand beside the record's kind, unless that says enough.
+    /// The word that must stand beside the record's kind, unless that says enough.
     #[must_use]
-    pub const fn qualifier(self) -> Option<(&'static str, &'static str)> {
+    pub const fn qualifier(self) -> Option<&'static str> {
         match self {
-            Self::Refused => Some(("被拒绝", "refused")),
-            Self::Failed => Some(("失败", "failed")),
-            Self::Checked => Some(("仅核验", "only checked")),
-            Self::Resumed => Some(("已恢复", "resumed")),
+            Self::Refused => Some("refused"),
+            Self::Failed => Some("failed"),
+            Self::Checked => Some("only checked"),
+            Self::Resumed => Some("resumed"),
             Self::Accessed | Self::Delivered | Self::Relied | Self::Suspended => None,
         }
     }

@@ -153,7 +153,7 @@ pub(crate) fn summary(stub: &Stub, record: Option<&Record>, bureaus: &Bureaus) -
     let mut about = subject(record, bureaus);
     let Some(record) = record else { return about };
 
-    if let Some((_, qualifier)) = Act::of(stub, record).and_then(Act::qualifier) {
+    if let Some(qualifier) = Act::of(stub, record).and_then(Act::qualifier) {
         about = format!("{qualifier}: {about}");
     }
 

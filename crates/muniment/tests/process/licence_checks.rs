@@ -140,6 +140,7 @@ fn a_recorded_check_accuses_nobody_and_its_receipt_does_not_vouch_for_the_licenc
     bureaus.run("hefei", &format!("{verify} case --report report.html")).expect_code(0);
     let report = std::fs::read_to_string(bureaus.at("report.html")).unwrap();
     assert!(report.contains("never issued gets no L01"), "{report}");
+    assert!(report.contains("Licence checked") && !report.contains("Licence used"), "{report}");
 }
 
 #[test]

@@ -67,7 +67,7 @@ fn the_first_page_lists_the_records_and_names_bureaus_only_as_a_majority_did() {
         "<td><bdi>合肥市数据资源局&lt;b&gt;</bdi> <small class=\"code\"><bdi>hefei",
         "→ <bdi>安徽省审计厅",
         "→ <bdi>市第一人民医院",
-        ">refused<",
+        ">Access refused<",
     ] {
         assert!(page.contains(text), "{text}: {page}");
     }

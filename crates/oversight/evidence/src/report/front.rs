@@ -253,13 +253,13 @@ pub(super) fn table_row(
         .chain(corrected)
         .chain(super::follow_up::remarks(package, proven))
         .chain(record::doubt_of_correction(package, row, proven))
-        .chain(record::act(proven, found))
+        .chain(record::consent(proven, found))
         .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
         .chain(is_added.then(|| Html::both("附加", "added")));
 
     let cells = [
         Html::text(proven.index),
-        names::kind(proven.stub.kind.into()).within("div", "stacked"),
+        record::title(proven, found).within("div", "stacked"),
         record::claimed_time(proven, found, Html::short_time),
         directory.states(row.submitter),
         parties,

@@ -18,8 +18,9 @@ pub(super) fn section(
     row: &Row,
     proven: &Proven,
 ) -> io::Result<String> {
+    let in_effect = package.in_effect(proven).map_err(io::Error::other)?;
     let mut heading =
-        fields::record(proven.index.0).then(&Html::text("·")).then(&names::kind(proven.stub.kind.into()));
+        fields::record(proven.index.0).then(&Html::text("·")).then(&title(proven, in_effect.as_ref()));
     if package.answer.is_some() && !row.is_match {
         heading = heading
             .then(&Html::both("附加记录，不在查询结果中", "added, not in the answer").within("small", ""));
@@ -99,13 +100,23 @@ pub(super) fn stamp(stamping: Option<&Stamping>) -> Html {
     }
 }
 
-/// What keeps a reader from taking a refusal or a check for a use, or the end of a suspension for another.
-pub(super) fn act(proven: &Proven, in_effect: Option<&Record>) -> Vec<Html> {
-    let Some((stated, in_effect)) = proven.record.as_ref().zip(in_effect) else { return Vec::new() };
+/// A record's kind, unless a reader would then take a refusal or a check for a use, or the end of a suspension for
+/// another.
+pub(super) fn title(proven: &Proven, in_effect: Option<&Record>) -> Html {
+    match in_effect.and_then(|record| Act::of(&proven.stub, record)) {
+        Some(Act::Refused) => Html::both("访问被拒绝", "Access refused"),
+        Some(Act::Failed) => Html::both("访问失败", "Access failed"),
+        Some(Act::Checked) => Html::both("证照核验", "Licence checked"),
+        Some(Act::Resumed) => Html::both("证照恢复", "Licence resumed"),
+        Some(Act::Accessed | Act::Delivered | Act::Relied | Act::Suspended) | None => {
+            names::kind(proven.stub.kind.into())
+        }
+    }
+}
 
-    let qualifier = Act::of(&proven.stub, in_effect).and_then(Act::qualifier);
-    let consent = Consent::of(&proven.stub, stated, in_effect).map(Consent::in_words);
-    qualifier.into_iter().chain(consent).map(|(chinese, english)| Html::both(chinese, english)).collect()
+pub(super) fn consent(proven: &Proven, in_effect: Option<&Record>) -> Option<Html> {
+    let (chinese, english) = Consent::of(&proven.stub, proven.record.as_ref()?, in_effect?)?.in_words();
+    Some(Html::both(chinese, english))
 }
 
 /// Each raised flag. An unknown bit is shown by its number.
