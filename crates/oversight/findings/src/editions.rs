@@ -118,21 +118,23 @@ impl<T> Edition<T> {
     /// `None` if it was recorded in time. `is_restated` says whether the use's time or object was corrected.
     ///
     /// A reporter chooses the time that it claims, and can fit it to an edition that it has read. So the delay is 0,
-    /// unless the report was there first, or the edition itself reaches back without being historic.
+    /// unless the report was there first, or the edition's own submitter reports a use that it reaches back to without
+    /// being historic.
     pub(crate) fn late_for(
         &self,
-        report: LeafIndex,
+        report: &LedgerRecord,
         used: &Record,
         is_restated: bool,
     ) -> Option<LatePaperwork> {
-        if self.is_in_time(report, used) {
+        if self.is_in_time(report.leaf, used) {
             return None;
         }
 
-        let was_awaited = report < self.leaf && !is_restated;
+        let was_awaited = report.leaf < self.leaf && !is_restated;
         let is_backdated = self.is_after(used) && !self.is_historic;
+        let is_admitted = is_backdated && report.stub.submitter.0 == self.submitter;
 
-        let due_at = if was_awaited || is_backdated { last_instant(used) } else { self.accepted_at };
+        let due_at = if was_awaited || is_admitted { last_instant(used) } else { self.accepted_at };
         Some(LatePaperwork::new(self.leaf, self.submitter, self.accepted_at, due_at))
     }
 

@@ -1,7 +1,7 @@
 //! Recounts the rows of one authorisation against its quota.
 //!
 //! The ledger's counters cannot show an excess: they follow only some corrections, and before rules
-//! version 4 none; they may count an exchange twice; and several bureaus may add to one. Here each
+//! version 4 none; they may count a retry twice; and several bureaus may add to one. Here each
 //! submitter's side has a total of its own, and a correction changes that total when it is recorded.
 
 mod room;
@@ -13,7 +13,7 @@ use muniment_core::LeafIndex;
 
 pub(crate) use self::room::{Parallel, Room};
 use self::sums::{Account, AsOf};
-pub(crate) use self::sums::{Entry, Sums};
+pub(crate) use self::sums::{Entry, Part, Sums};
 
 /// A grant's quota for one version of a report. `None` means no limit.
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@ use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
-use muniment_core::{Flag, LeafIndex, UnixMillis};
+use muniment_core::{Flag, Kind, LeafIndex, UnixMillis};
 use muniment_reader::Corrections;
 use muniment_reader::statement::{CONSUMER, Statement, folded_id};
 
@@ -13,7 +13,7 @@ use super::Context;
 use super::judge::Judge;
 use super::parallel::RowTotals;
 use crate::grants::{Cited, History};
-use crate::recount::{Counted, Entry, Parallel, Quota, Recount, Room, Sums};
+use crate::recount::{Counted, Entry, Parallel, Part, Quota, Recount, Room, Sums};
 
 /// The most parallel grants in one recount. Each of its reports adds up the room in all of them.
 const PARALLEL_MAX: usize = 256;
@@ -56,9 +56,19 @@ impl Recorded {
         statement: &Statement<'_>,
         hasher: &RandomState,
     ) -> Entry {
+        let stated = found.record.as_ref().and_then(Statement::of);
+        let part = if statement.rows == 0 && stated.is_some_and(|stated| stated.rows > 0) {
+            Part::Emptied
+        } else if found.stub.kind == Kind::DataDelivered.number() {
+            Part::Delivered
+        } else {
+            Part::Accessed
+        };
+
         Entry {
             account: (found.stub.submitter.0, statement.speaker),
             exchange: hasher.hash_one(folded_id(statement.exchange)),
+            part,
             rows: statement.rows,
             report: found.leaf,
             since: self.leaf,

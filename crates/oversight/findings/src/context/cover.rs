@@ -56,7 +56,7 @@ impl<'a> Judge<'a> {
             let Some(edition) = self.first_cover(grant, record, rows) else { continue };
 
             let is_cited = used.statement.cited == Some(leaf);
-            match edition.late_for(self.found.leaf, record, used.version.has_other_object) {
+            match edition.late_for(self.found, record, used.version.has_other_object) {
                 None if is_cited && edition.is_corrected => return Cover::ByCorrectedGrant,
                 // No paperwork was late: the report should be corrected to cite this grant.
                 None => return Cover::None,

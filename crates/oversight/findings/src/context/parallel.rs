@@ -35,7 +35,7 @@ impl RowTotals {
     /// own grant's recount.
     pub(crate) fn add(&mut self, found: &LedgerRecord, corrections: &Corrections) {
         let Some(stated) = found.record.as_ref().and_then(Statement::of) else { return };
-        if !stated.is_served() || corrections.is_retry(found) {
+        if !stated.is_served() || stated.is_of_licence() || corrections.is_retry(found) {
             return;
         }
 

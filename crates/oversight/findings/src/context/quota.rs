@@ -63,11 +63,7 @@ impl Judge<'_> {
         let covering = self.candidates(used, overrun.rows).filter_map(|grant| {
             let is_cited = used.statement.cited == Some(grant.granted.leaf);
             let rows = if is_cited { overrun.quota_rows.saturating_add(overrun.rows) } else { overrun.rows };
-            self.first_cover(grant, record, rows)?.late_for(
-                self.found.leaf,
-                record,
-                used.version.has_other_object,
-            )
+            self.first_cover(grant, record, rows)?.late_for(self.found, record, used.version.has_other_object)
         });
         covering.min_by_key(|paperwork| paperwork.leaf)
     }

@@ -88,7 +88,7 @@ impl Judge<'_> {
             }
 
             if remaining == 0 {
-                let paperwork = edition.late_for(self.found.leaf, record, used.version.has_other_object)?;
+                let paperwork = edition.late_for(self.found, record, used.version.has_other_object)?;
                 return Some(Finding { late_paperwork: Some(paperwork), ..finding });
             }
         }

@@ -122,6 +122,10 @@ fn count_once(mut counted: Finding, other: Half<'_>) -> [Finding; 2] {
         counted.late_paperwork = duplicate.late_paperwork;
         counted.is_corrected = false;
     }
+    if counted.late_paperwork.is_some() && counted.delayed_paperwork().is_none() {
+        // The delay may count only by the grantor's own report.
+        counted.late_paperwork = duplicate.delayed_paperwork().or(counted.late_paperwork);
+    }
 
     for decided in counted.closing.iter_mut().chain(&mut counted.acceptance) {
         decided.changed_by = decided.changed_by.max(changed_by(other.report, decided));

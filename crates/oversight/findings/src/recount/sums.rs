@@ -1,6 +1,7 @@
 //! Adds up the rows of reports, for each account and at each leaf.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::ops::{Add as _, Sub as _};
 
 use muniment_core::LeafIndex;
 use muniment_reader::statement::Speaker;
@@ -12,13 +13,23 @@ pub(crate) type Account = (u32, Speaker);
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Entry {
     pub(crate) account: Account,
-    /// A hash of the exchange ID. Of an exchange's reports, the one with the most rows counts.
+    /// A hash of the exchange ID.
     pub(crate) exchange: u64,
+    pub(crate) part: Part,
     /// 0 if this version does not count.
     pub(crate) rows: u64,
     pub(crate) report: LeafIndex,
     /// The report itself, or the correction that made this version.
     pub(crate) since: LeafIndex,
+}
+
+/// How a version adds to its exchange. The rows of each part add up, and the largest part counts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Part {
+    Accessed,
+    Delivered,
+    /// Corrected to 0 rows, which takes back a repeated report. All such versions together count at most one row.
+    Emptied,
 }
 
 /// Which corrections a sum up to a leaf includes.
@@ -82,44 +93,54 @@ fn steps(entries: &mut [Entry], counts_from: impl Fn(&Entry) -> LeafIndex) -> St
         let leaf = counts_from(entry);
 
         if let Some(replaced) = current.insert(entry.report, entry) {
-            let sum = totals.change(replaced, entry.since, |all, key| all.remove(&key));
-            steps.insert((replaced.account, leaf), sum);
+            steps.insert((replaced.account, leaf), totals.change(replaced, entry.since, u128::sub));
         }
-        steps.insert((entry.account, leaf), totals.change(entry, entry.since, BTreeSet::insert));
+        steps.insert((entry.account, leaf), totals.change(entry, entry.since, u128::add));
     }
     steps
 }
 
-/// An entry's account, exchange, rows and report. In this order, an exchange's largest report is its last.
-type Key = (Account, u64, u64, LeafIndex);
+/// The rows of one account's reports with one exchange ID.
+#[derive(Default)]
+struct ExchangeRows {
+    accessed: u128,
+    delivered: u128,
+    emptied: u128,
+}
+
+impl ExchangeRows {
+    const fn of(&mut self, part: Part) -> &mut u128 {
+        match part {
+            Part::Accessed => &mut self.accessed,
+            Part::Delivered => &mut self.delivered,
+            Part::Emptied => &mut self.emptied,
+        }
+    }
+
+    /// As in the ledger's counter. A reporter chooses its IDs, so sharing one must save it no rows.
+    fn counted(&self) -> u128 {
+        self.accessed.max(self.delivered).max(self.emptied.min(1))
+    }
+}
 
 #[derive(Default)]
 struct Totals {
-    entries: BTreeSet<Key>,
+    exchanges: BTreeMap<(Account, u64), ExchangeRows>,
     sums: BTreeMap<Account, Sum>,
 }
 
 impl Totals {
-    /// Adds or removes an entry because of the record at `cause`, and returns its account's new sum.
-    fn change(
-        &mut self,
-        entry: &Entry,
-        cause: LeafIndex,
-        change: impl Fn(&mut BTreeSet<Key>, Key) -> bool,
-    ) -> Sum {
-        let Entry { account, exchange, rows, report, .. } = *entry;
+    /// Adds or subtracts an entry's rows because of the record at `cause`, and returns its account's new sum.
+    fn change(&mut self, entry: &Entry, cause: LeafIndex, change: impl Fn(u128, u128) -> u128) -> Sum {
+        let exchange = self.exchanges.entry((entry.account, entry.exchange)).or_default();
 
-        let before = self.largest(account, exchange);
-        change(&mut self.entries, (account, exchange, rows, report));
-        let after = self.largest(account, exchange);
+        let before = exchange.counted();
+        let rows = exchange.of(entry.part);
+        *rows = change(*rows, entry.rows.into());
+        let after = exchange.counted();
 
-        let sum = self.sums.entry(account).or_insert(Sum::ZERO);
+        let sum = self.sums.entry(entry.account).or_insert(Sum::ZERO);
         *sum = Sum { rows: sum.rows - before + after, last_change: sum.last_change.max(cause) };
         *sum
-    }
-
-    fn largest(&self, account: Account, exchange: u64) -> u128 {
-        let all = (account, exchange, 0, LeafIndex(0))..=(account, exchange, u64::MAX, LeafIndex(u64::MAX));
-        self.entries.range(all).next_back().map_or(0, |(_, _, rows, _)| u128::from(*rows))
     }
 }

@@ -390,3 +390,21 @@ fn no_later_claim_makes_a_historic_grant_late() {
 
     model.assert_not_late(&[moved, backdated]);
 }
+
+#[test]
+fn a_use_that_is_reported_after_a_backdated_grant_makes_it_late_only_if_the_grantor_reports_it_too() {
+    let (mut model, _) = granted(json!({"purposes": ["tax"]}));
+    let live = |record| with(record, json!({"historic": false}));
+
+    model.now = NOW + 2 * DAY + HOUR;
+    let backdated = record("authorisation_granted", model.now, terms(json!({"valid": {"from_ms": NOW}})));
+    let backdated = model.add(HEFEI, &live(backdated));
+
+    let claimed = model.add(BOZHOU, &live(access("consumer", "a", NOW + HOUR, cites(backdated))));
+    model.assert_not_late(&[claimed]);
+
+    model.add(HEFEI, &live(access("provider", "a", NOW + HOUR, cites(backdated))));
+    let late = &model.reconcile(AUDITOR, &(0..u64::MAX))["late_paperwork"][0];
+    assert_eq!([&late["bureau_name"], &late["findings"]], [&json!("hefei"), &json!(1)]);
+    assert_eq!(late["delay_max_ms"].as_u64().unwrap() / DAY, 2);
+}

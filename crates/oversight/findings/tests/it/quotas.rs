@@ -35,6 +35,50 @@ fn rows_that_are_accessed_and_delivered_count_once() {
 }
 
 #[test]
+fn accesses_that_share_an_exchange_id_all_count() {
+    for (second_id, is_corrected) in [("b", true), ("a", false)] {
+        let (mut model, grant) = granted(json!({"quota_rows": 100}));
+        model.add(BOZHOU, &access("consumer", "a", THEN, rows(grant, 60)));
+        let beyond = model.add(BOZHOU, &access("consumer", second_id, THEN + 1_000, rows(grant, 60)));
+
+        if is_corrected {
+            model.add(BOZHOU, &correction(NOW, beyond, "exchange", "a"));
+        }
+        for reader in [HEFEI, BOZHOU, AUDITOR] {
+            assert!(model.meaning(reader, beyond).contains(OPEN), "{}", model.meaning(reader, beyond));
+        }
+    }
+}
+
+#[test]
+fn a_shared_exchange_id_makes_no_room_in_a_parallel_grant() {
+    let (mut model, parallel) = granted(json!({"quota_rows": 200}));
+    let small = grant(&mut model, json!({"quota_rows": 10}));
+    let [first, _] =
+        ["a", "b"].map(|id| model.add(BOZHOU, &access("consumer", id, THEN, rows(parallel, 100))));
+    let beyond = model.add(BOZHOU, &access("consumer", "c", THEN, rows(small, 100)));
+
+    model.add(BOZHOU, &correction(NOW, first, "exchange", "b"));
+    assert_eq!(model.state(AUDITOR, beyond), "open");
+}
+
+#[test]
+fn a_repeated_report_that_is_corrected_to_no_rows_takes_none() {
+    for emptied in [0, 1] {
+        let (mut model, grant) = granted(json!({"quota_rows": 100}));
+        let leaves = [THEN, THEN + 1_000]
+            .map(|at_ms| model.add(BOZHOU, &access("consumer", "a", at_ms, rows(grant, 100))));
+
+        model.add(BOZHOU, &correction(NOW, leaves[emptied], "rows", 0));
+        let meaning = model.meaning(AUDITOR, leaves[1]);
+        assert!(
+            meaning.contains("over-quota concerning bozhou, in its own record: cleared; corrected"),
+            "{meaning}"
+        );
+    }
+}
+
+#[test]
 fn a_correction_of_rows_changes_the_recount() {
     let (mut model, grant) = granted(json!({"quota_rows": 100}));
     let report = |id| access("consumer", id, THEN, rows(grant, 4));
@@ -163,7 +207,7 @@ fn uses_before_the_first_quota_count_in_no_recount() {
 
 #[test]
 fn a_correction_under_a_parallel_grant_removes_no_finding() {
-    let changes = [("exchange", "b"), ("rows", "1"), ("outcome", "failed")];
+    let changes = [("rows", "1"), ("outcome", "failed")];
 
     for ((field, value), stated_rows) in changes.into_iter().flat_map(|change| [(change, 100), (change, 1)]) {
         let (mut model, parallel) = granted(json!({"quota_rows": 200}));

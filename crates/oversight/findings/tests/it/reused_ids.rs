@@ -72,11 +72,14 @@ fn a_correction_to_another_taken_id_clears_nothing() {
 }
 
 #[test]
-fn a_repeat_under_the_corrected_id_exceeds_no_quota() {
+fn a_repeat_under_the_corrected_id_counts_until_its_rows_are_taken_back() {
     let (mut model, grant) = granted(json!({"quota_rows": 100}));
     let mistyped = report(&mut model, grant, "k-66");
     correct(&mut model, BOZHOU, mistyped, "k-6");
 
     let repeated = report(&mut model, grant, "k-6");
-    assert_eq!(model.meaning(AUDITOR, repeated), "A09 not confirmed by recount");
+    assert_eq!(model.state(AUDITOR, repeated), "open");
+
+    model.add(BOZHOU, &correction(model.now, repeated, "rows", 0));
+    assert_eq!(model.state(AUDITOR, repeated), "cleared corrected");
 }
