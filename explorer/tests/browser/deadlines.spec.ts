@@ -22,6 +22,7 @@ test("a supervisor sees replies become overdue, and a grantee its last day draw 
   await run("hefei", "catalogue publish roads --title Roads");
   await run("hefei", `authorisation grant --to bozhou --data-set roads --until ${dayIn(40)}`);
   await run("bozhou", "access record --data-set roads --exchange first");
+  await run("hefei", "access record --data-set roads --exchange first --consumer bozhou");
   await run("hefei", `recall issue --to bozhou --due ${dayIn(10)} --reason Ended`);
   await run("bozhou", "application submit --data-set roads --purpose care");
   await run("bozhou", "objection raise --data-set roads --ground Gaps");
