@@ -160,7 +160,7 @@ fn a_format_matters_only_in_a_cell_that_is_needed() {
 fn a_registry_s_cells_must_show_their_values_too() {
     let clerk = Clerk::new();
     clerk.write("mapping.toml", LICENCES);
-    clerk.ok("tag keys tag-keys --from 2026");
+    clerk.ok("tag keys tag-keys --from 2025");
     let plan = |row: &str, format: &str| {
         let registry = format!("holder,number,issued,expires,status,why\n990100198001010018,{row}");
         import(&clerk, &registry, format, &format!("{MAPPED_PLAN} --tag-keys tag-keys"))

@@ -1,12 +1,13 @@
 //! Turns the reports that cite a grant into the input of its [`Recount`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
-use muniment_core::{Flag, Kind, LeafIndex, UnixMillis};
+use muniment_core::{Flag, Hash, Kind, LeafIndex, UnixMillis};
 use muniment_reader::Corrections;
+use muniment_reader::corrections::copies::content;
 use muniment_reader::statement::{CONSUMER, Statement, folded_id};
 
 use super::Context;
@@ -25,7 +26,19 @@ pub(crate) struct Counting {
     /// The same, with only the rows that a parallel grant covers too.
     movable: Vec<Entry>,
     parallel: BTreeMap<LeafIndex, Parallel>,
+    contents: Contents,
     hasher: RandomState,
+}
+
+/// The contents of the reports that have been counted. The ledger forgets small accesses, so a retry may lack flag S04.
+#[derive(Debug, Default)]
+pub(super) struct Contents(HashSet<Hash>);
+
+impl Contents {
+    /// Notes a report, and returns whether it is the first with its content.
+    pub(super) fn is_first(&mut self, found: &LedgerRecord, corrections: &Corrections) -> bool {
+        !corrections.is_retry(found) && content(found).is_none_or(|content| self.0.insert(content))
+    }
 }
 
 /// A report, or what a correction made of it.
@@ -98,7 +111,7 @@ impl Context {
         self.corrections.note_first(found);
 
         if let Some(judge) = Judge::new(self, found)
-            && !self.corrections.is_retry(found)
+            && counting.contents.is_first(found, &self.corrections)
         {
             judge.count(grant, counting);
         }

@@ -14,7 +14,7 @@ use muniment_reader::Corrections;
 use muniment_reader::statement::{Speaker, Statement};
 
 use super::Context;
-use super::counting::{Counting, Recorded};
+use super::counting::{Contents, Counting, Recorded};
 use super::judge::Judge;
 use crate::grants::{Cited, History};
 use crate::recount::{Entry, Sums};
@@ -27,6 +27,7 @@ const COMPARED_MAX: usize = 16;
 pub(crate) struct RowTotals {
     entries: Vec<Entry>,
     sums: OnceLock<Arc<Sums>>,
+    contents: Contents,
     hasher: RandomState,
 }
 
@@ -35,7 +36,7 @@ impl RowTotals {
     /// own grant's recount.
     pub(crate) fn add(&mut self, found: &LedgerRecord, corrections: &Corrections) {
         let Some(stated) = found.record.as_ref().and_then(Statement::of) else { return };
-        if !stated.is_served() || stated.is_of_licence() || corrections.is_retry(found) {
+        if !stated.is_served() || stated.is_of_licence() || !self.contents.is_first(found, corrections) {
             return;
         }
 
