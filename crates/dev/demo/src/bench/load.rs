@@ -325,7 +325,8 @@ async fn fill(callers: &[Caller], records: u64) -> anyhow::Result<()> {
     let batches_each = records.div_ceil(u64::try_from(FILL_BATCH * callers.len())?);
 
     let mut fillers = JoinSet::new();
-    for caller in callers.iter().cloned() {
+    for caller in callers {
+        let caller = caller.clone();
         fillers.spawn(async move {
             for _ in 0..batches_each {
                 caller.submit_batch(FILL_BATCH).await?;
