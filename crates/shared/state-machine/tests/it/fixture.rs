@@ -16,7 +16,9 @@ use muniment_core::{
 };
 use muniment_state_machine::judge::Original;
 use muniment_state_machine::replay::{Replay, Submitted};
-use muniment_state_machine::{Applied, EntryPosition, Halt, Ledger, Outcome, PartOutcome, verify_batch};
+use muniment_state_machine::{
+    Applied, EntryPosition, Halt, Ledger, Outcome, PartOutcome, StoreFault, verify_batch,
+};
 
 pub(crate) const ORIGIN: &str = "example.org/ledger";
 /// 2024-03-01T00:00:00Z: the time of a scene's first entry.
@@ -49,7 +51,7 @@ pub(crate) struct Scene {
 
 /// Reads the earlier records of entries that have no corrections.
 pub(crate) fn no_original(leaf: LeafIndex) -> Result<Option<Original>, Halt> {
-    panic!("leaf {leaf} is read")
+    Err(Halt::Store(StoreFault(format!("leaf {leaf} is read"))))
 }
 
 pub(crate) fn restored_from(
