@@ -152,7 +152,7 @@ async fn a_member_gets_a_snapshot_if_that_is_faster_than_the_log() {
     let leader = scene.cluster.node(1);
     until("all have answered", || leader.status().healthy_voters.len() == 3).await;
     for _ in 0..12 {
-        scene.submit(1, 300).await;
+        scene.submit_large(1, 60).await;
     }
     scene.submit(3, 1).await;
     assert_eq!(leader.status().derived_size, TreeSize(0), "no point is made while all are there");
@@ -161,7 +161,7 @@ async fn a_member_gets_a_snapshot_if_that_is_faster_than_the_log() {
     let is_away = |silence: &Silence| silence.lasting > Duration::from_secs(10);
     until("it is missed", || leader.status().silences.iter().any(is_away)).await;
     for _ in 0..36 {
-        scene.submit(1, 300).await;
+        scene.submit_large(1, 60).await;
     }
     let nodes = [leader, scene.cluster.node(2)];
     scene.write_until_purged(|| nodes.iter().any(|node| node.status().purged_index > last_known)).await;

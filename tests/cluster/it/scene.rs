@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 
 use harness::cluster::{Cluster, ClusterOptions};
 use harness::ledger::submission;
+use muniment_core::record;
+use muniment_core::v1::record::Body;
 use muniment_core::{NodeId, Suite, TreeSize};
 use muniment_raft::{
     Environment, Handle, NodeState, Status, SubmissionOutcome, SubmitError, SystemEnvironment, Timings, Wait,
@@ -132,14 +134,30 @@ impl Scene {
         count: u64,
         wait: Wait,
     ) -> Result<SubmissionOutcome, SubmitError> {
+        let submission = self.next_submission(id, count, wait);
+        self.cluster.node(id).submit_local(submission).await
+    }
+
+    fn next_submission(&mut self, id: u64, count: u64, wait: Wait) -> muniment_raft::Submission {
         self.serial += 1;
         let number = u32::try_from(id).expect("a small id");
         let ledger_id = self.cluster.founding().ledger_id();
-        let now = SystemEnvironment.now();
-        self.cluster
-            .node(id)
-            .submit_local(submission(&ledger_id, number, self.serial, count, now, wait))
-            .await
+        submission(&ledger_id, number, self.serial, count, SystemEnvironment.now(), wait)
+    }
+
+    /// As [`Self::submit`], with records of about 1 KiB. The usual ones add as much to the state as to the log.
+    pub(crate) async fn submit_large(&mut self, id: u64, count: u64) {
+        let mut submission = self.next_submission(id, count, Wait::Cosigned);
+        for new in &mut submission.records {
+            let mut large = record::decode(&new.bytes, None).expect("a valid record");
+            if let Some(Body::AccessExecuted(access)) = &mut large.body {
+                access.items = ('a'..='t').map(|letter| letter.to_string().repeat(40)).collect();
+            }
+            new.bytes = record::encode(&large).expect("a valid record").into();
+        }
+
+        let outcome = self.cluster.node(id).submit_local(submission).await.expect("it is written");
+        self.cluster.node(id).wait_cosigned(outcome.size).await.expect("q bureaus sign");
     }
 
     /// Submits `count` records at a node, and waits until they are cosigned.

@@ -179,7 +179,13 @@ impl History {
             let counted = closed.filter(|finding| finding["duplicate_of"].is_null());
             counted.map(|finding| json!([finding["leaf"], finding["type"], finding["reason"]])).collect()
         };
-        assert_eq!(closed(HEFEI), closed(AUDITOR), "{:?}", self.stories);
+        let mut lists = [HEFEI, AUDITOR].map(closed);
+
+        // The provider cannot read every falsifying correction, and those move a finding in the list.
+        if self.stories.iter().any(|story| story.is_covered_up) {
+            lists.iter_mut().for_each(|list| list.sort_by_key(Value::to_string));
+        }
+        assert_eq!(lists[0], lists[1], "{:?}", self.stories);
     }
 
     fn check_split(&mut self) {
