@@ -159,7 +159,7 @@ test("an amendment keeps a colleague's changes, and its review shows what it cha
     await colleague(ledger, "amend", "--purpose", "aid", "--quota", "40");
     await review(page, "For schools too.");
     await button(alert, "Reload the page").click();
-    await expect(fact(page, "Purposes")).toHaveText("aid");
+    await expect(fact(page, "Purposes")).toHaveText(["aid"]);
 
     await button(page, "Amend").click();
     await expect(dialog).toContainText("what you typed earlier");

@@ -314,7 +314,7 @@ test("a refused form keeps its values, and undoes no colleague's change", async 
   await button(dialog, "Review").click();
   await expect(alert).toContainText(/has changed since it was shown.*Nothing was recorded/);
   await button(dialog, "Reload the page").click();
-  await expect(fact(page, "Purposes")).toHaveText("aid");
+  await expect(fact(page, "Purposes")).toHaveText(["aid"]);
 
   await button(page, "Amend").click();
   await expect(dialog.getByLabel("Reasons")).toHaveValue("A limit.");
