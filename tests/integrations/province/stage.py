@@ -120,8 +120,15 @@ class Scene:
             yield
 
         def run() -> str:
-            with self.stage.desk:
-                return ledger.muniment(bureau, *arguments, "--output=json", stdin=stdin, code=code).stdout
+            # A colleague may give the same grantee another grant at that moment. The clerk then decides again.
+            while True:
+                with self.stage.desk:
+                    done = ledger.muniment(bureau, *arguments, "--output=json", stdin=stdin, code=None)
+                if done.returncode == code or "came first" not in done.stderr:
+                    break
+
+            assert done.returncode == code, f"{arguments}: exit code {done.returncode}\n{done.stdout}{done.stderr}"
+            return done.stdout
 
         running = self.stage.clerks.submit(run)
         while not running.done():
