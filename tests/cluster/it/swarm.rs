@@ -15,7 +15,7 @@ use harness::swarm::run::{FaultPlan, Run, Scenario};
 use harness::swarm::setup::Setup;
 use harness::swarm::stream_writer;
 use harness::swarm::violation::Violation;
-use muniment_core::record;
+use muniment_core::{Kind, RulesVersion, record};
 
 /// Seeds whose traces are compared.
 const TRACED: u64 = 4;
@@ -190,11 +190,7 @@ fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
     let (mut broken, mut rebuilt, mut flagged, mut caught_up) = (Vec::new(), 0, 0, 0);
     let always = FOUND_WITH_SPILLS.into_iter().filter(|_| seeds().start == 0);
     for seed in seeds_or(FEW_SEEDS + 2).chain(always) {
-        let mut setup = if seed % 2 == 0 { Setup::honest(3) } else { Setup::purging(3) };
-        // A segment must have room for the largest entry, which has what waits at the leader and at a follower.
-        setup.limits.log_segment_bytes = setup.limits.log_segment_bytes.max(256 * 1024);
-        setup.limits.waiting_bytes_max = 112 * 1024;
-        let run = Scenario::swarm(Setup { spills: true, ..setup }).run(seed);
+        let run = Scenario::swarm(spilling(seed)).run(seed);
         report(&run);
         broken.extend(run.violations.first().map(|_| seed));
         caught_up += run.history.catch_up_count();
@@ -215,6 +211,51 @@ fn spilled_states_in_a_swarm_agree_with_one_in_memory() {
     );
     assert_eq!(broken, [0; 0], "seeds with violations");
     assert!(rebuilt > 0 && flagged > 0 && caught_up > 0 || seeds().count() == 1, "the runs tested nothing");
+}
+
+fn spilling(seed: u64) -> Setup {
+    let mut setup = if seed.is_multiple_of(2) { Setup::honest(3) } else { Setup::purging(3) };
+    // A segment must have room for the largest entry, which has what waits at the leader and at a follower.
+    setup.limits.log_segment_bytes = setup.limits.log_segment_bytes.max(256 * 1024);
+    setup.limits.waiting_bytes_max = 112 * 1024;
+    Setup { spills: true, ..setup }
+}
+
+/// The same load, whose accesses are stored before the adoption and not after it. Corrections name both kinds.
+#[test]
+fn rules_6_are_adopted_in_a_swarm_without_breaking_an_invariant() {
+    let mut broken = Vec::new();
+    let mut adopted = 0;
+
+    for seed in seeds_or(FEW_SEEDS) {
+        let run =
+            Scenario::swarm(Setup { first_rules: RulesVersion::LICENCE_TERMS, ..spilling(seed) }).run(seed);
+        report(&run);
+
+        let is_conflict = |event: &Event| matches!(event, Event::Alarm { text, .. } if text.starts_with("STATE_DIGEST_CONFLICT"));
+        let has_conflict = run.history.events.iter().any(|(_, event)| is_conflict(event));
+        broken.extend((has_conflict || !run.violations.is_empty()).then_some(seed));
+        adopted += usize::from(approvals_of_rules(&run) >= 2);
+    }
+
+    println!("a majority approved the rules in {adopted} of {} runs", seeds_or(FEW_SEEDS).count());
+    assert_eq!(broken, [0; 0], "seeds with violations");
+    assert!(adopted > 0 || seeds().count() == 1, "the runs tested nothing");
+}
+
+fn approvals_of_rules(run: &Run) -> usize {
+    let mut approvals = BTreeSet::new();
+
+    for (_, event) in &run.history.events {
+        if let Event::Acknowledged { submission, reported, .. } = event
+            && let [RecordOutcome::Appended { .. } | RecordOutcome::Duplicate { .. }] = reported[..]
+            && let Ok(record) = record::decode(&run.history.submissions[submission.0].records[0].1, None)
+            && record::kind(&record) == Some(Kind::RuleSetAdopted)
+        {
+            approvals.insert(record.submitter);
+        }
+    }
+    approvals.len()
 }
 
 /// Bureaus join, leave and replace their nodes under the same faults. With every other seed, logs are purged,

@@ -8,6 +8,7 @@
 //! The seed alone determines a run. A violation reports it, the invariant, and what was expected and seen.
 
 pub mod administrators;
+mod adoption;
 pub mod bare_majority;
 pub mod bounded;
 pub mod bureaus;

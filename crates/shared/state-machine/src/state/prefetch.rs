@@ -19,8 +19,9 @@ use super::licence_terms::LicenceTerms;
 use super::object::{encode_key, memory_bytes};
 use super::read_state::ReadState as _;
 
-/// An encoded key, and others that are needed only if it has an object. Those are tried until one has an object too.
-type Wanted = (Vec<u8>, Vec<Vec<u8>>);
+/// The encoded keys that an object may have, each with those of the objects that are then needed too. Both lists are
+/// tried until a key has an object.
+type Wanted = Vec<(Vec<u8>, Vec<Vec<u8>>)>;
 
 impl LedgerState {
     pub(crate) fn prefetch<'a>(&self, records: impl Iterator<Item = &'a v1::Record>) {
@@ -29,8 +30,8 @@ impl LedgerState {
     }
 
     fn warm(&self, base: &Base, mut wanted: Vec<Wanted>) {
-        let is_warm = |key: &[u8]| base.is_cached(key) || self.objects.unspilled(key).is_some();
-        wanted.retain(|(key, _)| !is_warm(key));
+        let is_warm = |key: &[u8]| self.objects.unspilled(key).is_some() || base.is_cached(key);
+        wanted.retain(|keys| keys.first().is_some_and(|(key, _)| !is_warm(key)));
 
         let bytes = AtomicU64::new(0);
         // A fault is permanent, so the record that needs the object gets it again.
@@ -41,9 +42,10 @@ impl LedgerState {
         };
 
         base.snapshot.in_parallel(wanted.len(), &|number| {
-            let (key, then) = &wanted[number];
             // More would evict what was loaded.
-            if bytes.load(Ordering::Relaxed) < GENERATION_BYTES && load(key) {
+            if bytes.load(Ordering::Relaxed) < GENERATION_BYTES
+                && let Some((_, then)) = wanted[number].iter().find(|(key, _)| load(key))
+            {
                 _ = then.iter().any(|key| load(key));
             }
         });
@@ -60,14 +62,16 @@ impl LedgerState {
         let uses_need_terms = self.head.rules < RulesVersion::OWNED_ISSUERS;
 
         let mut add_licence = |issuer: &str, licence: &String, needs_terms: bool| {
+            let mut keys = Wanted::new();
             for key in self.names_of_party(issuer).map(|name| (name.to_owned(), licence.clone())) {
                 let mut then = Vec::new();
                 if needs_terms {
                     then.extend(has_terms.then(|| encode_key::<LicenceTerms>(&key)));
                     then.push(encode_key::<LicenceHistory>(&key));
                 }
-                wanted.push((encode_key::<Licence>(&key), then));
+                keys.push((encode_key::<Licence>(&key), then));
             }
+            wanted.push(keys);
         };
 
         for record in records {
@@ -100,15 +104,14 @@ impl LedgerState {
             );
         }
 
+        let alone = |key| Wanted::from([(key, Vec::new())]);
         for grant in &grants {
             let counters = vec![encode_key::<QuotaRows>(grant), encode_key::<RowsUsed>(grant)];
-            wanted.push((encode_key::<Authorisation>(grant), counters));
-            wanted.push((encode_key::<SmallAccesses>(grant), Vec::new()));
+            wanted.push(Wanted::from([(encode_key::<Authorisation>(grant), counters)]));
+            wanted.push(alone(encode_key::<SmallAccesses>(grant)));
         }
-        wanted.extend(
-            data_sets.into_iter().map(|data_set| (encode_key::<CatalogueEntry>(data_set), Vec::new())),
-        );
-        wanted.extend(certificates.iter().map(|key| (encode_key::<Certificate>(key), Vec::new())));
+        wanted.extend(data_sets.into_iter().map(|data_set| alone(encode_key::<CatalogueEntry>(data_set))));
+        wanted.extend(certificates.iter().map(|key| alone(encode_key::<Certificate>(key))));
         wanted
     }
 }

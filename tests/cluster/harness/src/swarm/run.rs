@@ -28,7 +28,7 @@ use crate::swarm::stream_writer;
 use crate::swarm::timed_faults::TimedFaults;
 use crate::swarm::violation::{Invariant, Violation};
 use crate::swarm::workload::{Client, SendMode, Sender, submit_grants};
-use crate::swarm::{registry, small_accesses};
+use crate::swarm::{adoption, registry, small_accesses};
 
 const HEALING: Duration = Duration::from_secs(10);
 
@@ -210,6 +210,9 @@ async fn load(scenario: &Scenario, sender: &Sender, random: &Random) {
             random.fork(81),
             Arc::clone(&stop),
         )));
+    }
+    if scenario.setup.first_rules < muniment_core::RulesVersion::NEWEST {
+        tasks.push(SimRuntime::spawn(adoption::run(sender.clone(), random.fork(82), scenario.duration / 2)));
     }
     for number in 0..READERS {
         let reader = Reader { cluster: Arc::clone(cluster), random: random.fork(70 + number) };
