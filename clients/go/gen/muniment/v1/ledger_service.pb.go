@@ -27,9 +27,11 @@ var File_muniment_v1_ledger_service_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\n" +
-	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x19muniment/v1/parties.proto\x1a\x17muniment/v1/proof.proto\x1a\x17muniment/v1/query.proto\x1a\x16muniment/v1/read.proto\x1a\x19muniment/v1/sharing.proto\x1a\x18muniment/v1/submit.proto2\xdd\x0e\n" +
+	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x19muniment/v1/parties.proto\x1a\x17muniment/v1/proof.proto\x1a\x17muniment/v1/query.proto\x1a\x16muniment/v1/read.proto\x1a\x19muniment/v1/sharing.proto\x1a\x18muniment/v1/submit.proto2\xac\x0f\n" +
 	"\rLedgerService\x12A\n" +
-	"\x06Submit\x12\x1a.muniment.v1.SubmitRequest\x1a\x1b.muniment.v1.SubmitResponse\x12P\n" +
+	"\x06Submit\x12\x1a.muniment.v1.SubmitRequest\x1a\x1b.muniment.v1.SubmitResponse\x12M\n" +
+	"\n" +
+	"SubmitEach\x12\x1e.muniment.v1.SubmitEachRequest\x1a\x1f.muniment.v1.SubmitEachResponse\x12P\n" +
 	"\vSubmitBatch\x12\x1f.muniment.v1.SubmitBatchRequest\x1a .muniment.v1.SubmitBatchResponse\x12W\n" +
 	"\fSubmitStream\x12 .muniment.v1.SubmitStreamRequest\x1a!.muniment.v1.SubmitStreamResponse(\x010\x01\x12P\n" +
 	"\vCheckAccess\x12\x1f.muniment.v1.CheckAccessRequest\x1a .muniment.v1.CheckAccessResponse\x12b\n" +
@@ -56,97 +58,101 @@ const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 
 var file_muniment_v1_ledger_service_proto_goTypes = []any{
 	(*SubmitRequest)(nil),               // 0: muniment.v1.SubmitRequest
-	(*SubmitBatchRequest)(nil),          // 1: muniment.v1.SubmitBatchRequest
-	(*SubmitStreamRequest)(nil),         // 2: muniment.v1.SubmitStreamRequest
-	(*CheckAccessRequest)(nil),          // 3: muniment.v1.CheckAccessRequest
-	(*FindAuthorisationRequest)(nil),    // 4: muniment.v1.FindAuthorisationRequest
-	(*EncodeRecordRequest)(nil),         // 5: muniment.v1.EncodeRecordRequest
-	(*GetRecordRequest)(nil),            // 6: muniment.v1.GetRecordRequest
-	(*ListRecordsRequest)(nil),          // 7: muniment.v1.ListRecordsRequest
-	(*QueryRequest)(nil),                // 8: muniment.v1.QueryRequest
-	(*GetReceiptRequest)(nil),           // 9: muniment.v1.GetReceiptRequest
-	(*GetInclusionProofRequest)(nil),    // 10: muniment.v1.GetInclusionProofRequest
-	(*GetConsistencyProofRequest)(nil),  // 11: muniment.v1.GetConsistencyProofRequest
-	(*GetCheckpointRequest)(nil),        // 12: muniment.v1.GetCheckpointRequest
-	(*WatchRecordsRequest)(nil),         // 13: muniment.v1.WatchRecordsRequest
-	(*GetStatisticsRequest)(nil),        // 14: muniment.v1.GetStatisticsRequest
-	(*GetAuthorisationRequest)(nil),     // 15: muniment.v1.GetAuthorisationRequest
-	(*ListDossiersRequest)(nil),         // 16: muniment.v1.ListDossiersRequest
-	(*GetBureauRequest)(nil),            // 17: muniment.v1.GetBureauRequest
-	(*ListPartiesRequest)(nil),          // 18: muniment.v1.ListPartiesRequest
-	(*CountHoldingsRequest)(nil),        // 19: muniment.v1.CountHoldingsRequest
-	(*ListProposalsRequest)(nil),        // 20: muniment.v1.ListProposalsRequest
-	(*GetMembersRequest)(nil),           // 21: muniment.v1.GetMembersRequest
-	(*SubmitResponse)(nil),              // 22: muniment.v1.SubmitResponse
-	(*SubmitBatchResponse)(nil),         // 23: muniment.v1.SubmitBatchResponse
-	(*SubmitStreamResponse)(nil),        // 24: muniment.v1.SubmitStreamResponse
-	(*CheckAccessResponse)(nil),         // 25: muniment.v1.CheckAccessResponse
-	(*FindAuthorisationResponse)(nil),   // 26: muniment.v1.FindAuthorisationResponse
-	(*EncodeRecordResponse)(nil),        // 27: muniment.v1.EncodeRecordResponse
-	(*GetRecordResponse)(nil),           // 28: muniment.v1.GetRecordResponse
-	(*ListRecordsResponse)(nil),         // 29: muniment.v1.ListRecordsResponse
-	(*QueryResponse)(nil),               // 30: muniment.v1.QueryResponse
-	(*GetReceiptResponse)(nil),          // 31: muniment.v1.GetReceiptResponse
-	(*GetInclusionProofResponse)(nil),   // 32: muniment.v1.GetInclusionProofResponse
-	(*GetConsistencyProofResponse)(nil), // 33: muniment.v1.GetConsistencyProofResponse
-	(*GetCheckpointResponse)(nil),       // 34: muniment.v1.GetCheckpointResponse
-	(*WatchRecordsResponse)(nil),        // 35: muniment.v1.WatchRecordsResponse
-	(*GetStatisticsResponse)(nil),       // 36: muniment.v1.GetStatisticsResponse
-	(*GetAuthorisationResponse)(nil),    // 37: muniment.v1.GetAuthorisationResponse
-	(*ListDossiersResponse)(nil),        // 38: muniment.v1.ListDossiersResponse
-	(*GetBureauResponse)(nil),           // 39: muniment.v1.GetBureauResponse
-	(*ListPartiesResponse)(nil),         // 40: muniment.v1.ListPartiesResponse
-	(*CountHoldingsResponse)(nil),       // 41: muniment.v1.CountHoldingsResponse
-	(*ListProposalsResponse)(nil),       // 42: muniment.v1.ListProposalsResponse
-	(*GetMembersResponse)(nil),          // 43: muniment.v1.GetMembersResponse
+	(*SubmitEachRequest)(nil),           // 1: muniment.v1.SubmitEachRequest
+	(*SubmitBatchRequest)(nil),          // 2: muniment.v1.SubmitBatchRequest
+	(*SubmitStreamRequest)(nil),         // 3: muniment.v1.SubmitStreamRequest
+	(*CheckAccessRequest)(nil),          // 4: muniment.v1.CheckAccessRequest
+	(*FindAuthorisationRequest)(nil),    // 5: muniment.v1.FindAuthorisationRequest
+	(*EncodeRecordRequest)(nil),         // 6: muniment.v1.EncodeRecordRequest
+	(*GetRecordRequest)(nil),            // 7: muniment.v1.GetRecordRequest
+	(*ListRecordsRequest)(nil),          // 8: muniment.v1.ListRecordsRequest
+	(*QueryRequest)(nil),                // 9: muniment.v1.QueryRequest
+	(*GetReceiptRequest)(nil),           // 10: muniment.v1.GetReceiptRequest
+	(*GetInclusionProofRequest)(nil),    // 11: muniment.v1.GetInclusionProofRequest
+	(*GetConsistencyProofRequest)(nil),  // 12: muniment.v1.GetConsistencyProofRequest
+	(*GetCheckpointRequest)(nil),        // 13: muniment.v1.GetCheckpointRequest
+	(*WatchRecordsRequest)(nil),         // 14: muniment.v1.WatchRecordsRequest
+	(*GetStatisticsRequest)(nil),        // 15: muniment.v1.GetStatisticsRequest
+	(*GetAuthorisationRequest)(nil),     // 16: muniment.v1.GetAuthorisationRequest
+	(*ListDossiersRequest)(nil),         // 17: muniment.v1.ListDossiersRequest
+	(*GetBureauRequest)(nil),            // 18: muniment.v1.GetBureauRequest
+	(*ListPartiesRequest)(nil),          // 19: muniment.v1.ListPartiesRequest
+	(*CountHoldingsRequest)(nil),        // 20: muniment.v1.CountHoldingsRequest
+	(*ListProposalsRequest)(nil),        // 21: muniment.v1.ListProposalsRequest
+	(*GetMembersRequest)(nil),           // 22: muniment.v1.GetMembersRequest
+	(*SubmitResponse)(nil),              // 23: muniment.v1.SubmitResponse
+	(*SubmitEachResponse)(nil),          // 24: muniment.v1.SubmitEachResponse
+	(*SubmitBatchResponse)(nil),         // 25: muniment.v1.SubmitBatchResponse
+	(*SubmitStreamResponse)(nil),        // 26: muniment.v1.SubmitStreamResponse
+	(*CheckAccessResponse)(nil),         // 27: muniment.v1.CheckAccessResponse
+	(*FindAuthorisationResponse)(nil),   // 28: muniment.v1.FindAuthorisationResponse
+	(*EncodeRecordResponse)(nil),        // 29: muniment.v1.EncodeRecordResponse
+	(*GetRecordResponse)(nil),           // 30: muniment.v1.GetRecordResponse
+	(*ListRecordsResponse)(nil),         // 31: muniment.v1.ListRecordsResponse
+	(*QueryResponse)(nil),               // 32: muniment.v1.QueryResponse
+	(*GetReceiptResponse)(nil),          // 33: muniment.v1.GetReceiptResponse
+	(*GetInclusionProofResponse)(nil),   // 34: muniment.v1.GetInclusionProofResponse
+	(*GetConsistencyProofResponse)(nil), // 35: muniment.v1.GetConsistencyProofResponse
+	(*GetCheckpointResponse)(nil),       // 36: muniment.v1.GetCheckpointResponse
+	(*WatchRecordsResponse)(nil),        // 37: muniment.v1.WatchRecordsResponse
+	(*GetStatisticsResponse)(nil),       // 38: muniment.v1.GetStatisticsResponse
+	(*GetAuthorisationResponse)(nil),    // 39: muniment.v1.GetAuthorisationResponse
+	(*ListDossiersResponse)(nil),        // 40: muniment.v1.ListDossiersResponse
+	(*GetBureauResponse)(nil),           // 41: muniment.v1.GetBureauResponse
+	(*ListPartiesResponse)(nil),         // 42: muniment.v1.ListPartiesResponse
+	(*CountHoldingsResponse)(nil),       // 43: muniment.v1.CountHoldingsResponse
+	(*ListProposalsResponse)(nil),       // 44: muniment.v1.ListProposalsResponse
+	(*GetMembersResponse)(nil),          // 45: muniment.v1.GetMembersResponse
 }
 var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	0,  // 0: muniment.v1.LedgerService.Submit:input_type -> muniment.v1.SubmitRequest
-	1,  // 1: muniment.v1.LedgerService.SubmitBatch:input_type -> muniment.v1.SubmitBatchRequest
-	2,  // 2: muniment.v1.LedgerService.SubmitStream:input_type -> muniment.v1.SubmitStreamRequest
-	3,  // 3: muniment.v1.LedgerService.CheckAccess:input_type -> muniment.v1.CheckAccessRequest
-	4,  // 4: muniment.v1.LedgerService.FindAuthorisation:input_type -> muniment.v1.FindAuthorisationRequest
-	5,  // 5: muniment.v1.LedgerService.EncodeRecord:input_type -> muniment.v1.EncodeRecordRequest
-	6,  // 6: muniment.v1.LedgerService.GetRecord:input_type -> muniment.v1.GetRecordRequest
-	7,  // 7: muniment.v1.LedgerService.ListRecords:input_type -> muniment.v1.ListRecordsRequest
-	8,  // 8: muniment.v1.LedgerService.Query:input_type -> muniment.v1.QueryRequest
-	9,  // 9: muniment.v1.LedgerService.GetReceipt:input_type -> muniment.v1.GetReceiptRequest
-	10, // 10: muniment.v1.LedgerService.GetInclusionProof:input_type -> muniment.v1.GetInclusionProofRequest
-	11, // 11: muniment.v1.LedgerService.GetConsistencyProof:input_type -> muniment.v1.GetConsistencyProofRequest
-	12, // 12: muniment.v1.LedgerService.GetCheckpoint:input_type -> muniment.v1.GetCheckpointRequest
-	13, // 13: muniment.v1.LedgerService.WatchRecords:input_type -> muniment.v1.WatchRecordsRequest
-	14, // 14: muniment.v1.LedgerService.GetStatistics:input_type -> muniment.v1.GetStatisticsRequest
-	15, // 15: muniment.v1.LedgerService.GetAuthorisation:input_type -> muniment.v1.GetAuthorisationRequest
-	16, // 16: muniment.v1.LedgerService.ListDossiers:input_type -> muniment.v1.ListDossiersRequest
-	17, // 17: muniment.v1.LedgerService.GetBureau:input_type -> muniment.v1.GetBureauRequest
-	18, // 18: muniment.v1.LedgerService.ListParties:input_type -> muniment.v1.ListPartiesRequest
-	19, // 19: muniment.v1.LedgerService.CountHoldings:input_type -> muniment.v1.CountHoldingsRequest
-	20, // 20: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
-	21, // 21: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
-	22, // 22: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
-	23, // 23: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
-	24, // 24: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
-	25, // 25: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
-	26, // 26: muniment.v1.LedgerService.FindAuthorisation:output_type -> muniment.v1.FindAuthorisationResponse
-	27, // 27: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
-	28, // 28: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
-	29, // 29: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
-	30, // 30: muniment.v1.LedgerService.Query:output_type -> muniment.v1.QueryResponse
-	31, // 31: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
-	32, // 32: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
-	33, // 33: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
-	34, // 34: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
-	35, // 35: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
-	36, // 36: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
-	37, // 37: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
-	38, // 38: muniment.v1.LedgerService.ListDossiers:output_type -> muniment.v1.ListDossiersResponse
-	39, // 39: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
-	40, // 40: muniment.v1.LedgerService.ListParties:output_type -> muniment.v1.ListPartiesResponse
-	41, // 41: muniment.v1.LedgerService.CountHoldings:output_type -> muniment.v1.CountHoldingsResponse
-	42, // 42: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
-	43, // 43: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
-	22, // [22:44] is the sub-list for method output_type
-	0,  // [0:22] is the sub-list for method input_type
+	1,  // 1: muniment.v1.LedgerService.SubmitEach:input_type -> muniment.v1.SubmitEachRequest
+	2,  // 2: muniment.v1.LedgerService.SubmitBatch:input_type -> muniment.v1.SubmitBatchRequest
+	3,  // 3: muniment.v1.LedgerService.SubmitStream:input_type -> muniment.v1.SubmitStreamRequest
+	4,  // 4: muniment.v1.LedgerService.CheckAccess:input_type -> muniment.v1.CheckAccessRequest
+	5,  // 5: muniment.v1.LedgerService.FindAuthorisation:input_type -> muniment.v1.FindAuthorisationRequest
+	6,  // 6: muniment.v1.LedgerService.EncodeRecord:input_type -> muniment.v1.EncodeRecordRequest
+	7,  // 7: muniment.v1.LedgerService.GetRecord:input_type -> muniment.v1.GetRecordRequest
+	8,  // 8: muniment.v1.LedgerService.ListRecords:input_type -> muniment.v1.ListRecordsRequest
+	9,  // 9: muniment.v1.LedgerService.Query:input_type -> muniment.v1.QueryRequest
+	10, // 10: muniment.v1.LedgerService.GetReceipt:input_type -> muniment.v1.GetReceiptRequest
+	11, // 11: muniment.v1.LedgerService.GetInclusionProof:input_type -> muniment.v1.GetInclusionProofRequest
+	12, // 12: muniment.v1.LedgerService.GetConsistencyProof:input_type -> muniment.v1.GetConsistencyProofRequest
+	13, // 13: muniment.v1.LedgerService.GetCheckpoint:input_type -> muniment.v1.GetCheckpointRequest
+	14, // 14: muniment.v1.LedgerService.WatchRecords:input_type -> muniment.v1.WatchRecordsRequest
+	15, // 15: muniment.v1.LedgerService.GetStatistics:input_type -> muniment.v1.GetStatisticsRequest
+	16, // 16: muniment.v1.LedgerService.GetAuthorisation:input_type -> muniment.v1.GetAuthorisationRequest
+	17, // 17: muniment.v1.LedgerService.ListDossiers:input_type -> muniment.v1.ListDossiersRequest
+	18, // 18: muniment.v1.LedgerService.GetBureau:input_type -> muniment.v1.GetBureauRequest
+	19, // 19: muniment.v1.LedgerService.ListParties:input_type -> muniment.v1.ListPartiesRequest
+	20, // 20: muniment.v1.LedgerService.CountHoldings:input_type -> muniment.v1.CountHoldingsRequest
+	21, // 21: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
+	22, // 22: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
+	23, // 23: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
+	24, // 24: muniment.v1.LedgerService.SubmitEach:output_type -> muniment.v1.SubmitEachResponse
+	25, // 25: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
+	26, // 26: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
+	27, // 27: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
+	28, // 28: muniment.v1.LedgerService.FindAuthorisation:output_type -> muniment.v1.FindAuthorisationResponse
+	29, // 29: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
+	30, // 30: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
+	31, // 31: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
+	32, // 32: muniment.v1.LedgerService.Query:output_type -> muniment.v1.QueryResponse
+	33, // 33: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
+	34, // 34: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
+	35, // 35: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
+	36, // 36: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
+	37, // 37: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
+	38, // 38: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
+	39, // 39: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
+	40, // 40: muniment.v1.LedgerService.ListDossiers:output_type -> muniment.v1.ListDossiersResponse
+	41, // 41: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
+	42, // 42: muniment.v1.LedgerService.ListParties:output_type -> muniment.v1.ListPartiesResponse
+	43, // 43: muniment.v1.LedgerService.CountHoldings:output_type -> muniment.v1.CountHoldingsResponse
+	44, // 44: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
+	45, // 45: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
+	23, // [23:46] is the sub-list for method output_type
+	0,  // [0:23] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

@@ -1,4 +1,4 @@
-// Writes: one record, a batch, or a stream of records.
+// Writes: one record, the records of several callers, a batch, or a stream of records.
 //
 // Every write has a request ID. The same ID with the same bytes is the same write: it may be sent any number
 // of times, and is appended once. Keep the bytes, the blind and the ID until the response arrives. Any member
@@ -159,8 +159,8 @@ type SubmittedRecord struct {
 	// record whose sequence number is older than the stream's last 256, which is assumed to be a duplicate.
 	// True for a new leaf.
 	Compared bool `protobuf:"varint,6,opt,name=compared,proto3" json:"compared,omitempty"`
-	// The receipt (docs/reference/data-format.md, "Receipt"). Only `Submit` returns it, and only if `level` is
-	// LEVEL_COSIGNED. After `SubmitBatch` or `SubmitStream`, call `GetReceipt` with the leaf index.
+	// The receipt (docs/reference/data-format.md, "Receipt"). Only `Submit` and `SubmitEach` return it, and only if
+	// `level` is LEVEL_COSIGNED. After `SubmitBatch` or `SubmitStream`, call `GetReceipt` with the leaf index.
 	Receipt       []byte `protobuf:"bytes,7,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -245,7 +245,7 @@ func (x *SubmittedRecord) GetReceipt() []byte {
 	return nil
 }
 
-// The result for one record of a batch or stream.
+// The result for one of several records.
 type SubmitResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Exactly one is always set.
@@ -637,7 +637,7 @@ func (x *SubmitBatchResponse) GetResults() []*SubmitResult {
 	return nil
 }
 
-// One record of a `SubmitStream` call.
+// One record of a `SubmitEach` or `SubmitStream` call.
 type StreamItem struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The UUIDv7 of this record's submission, 16 bytes. Required (REQUEST_ID_REQUIRED). A retry must use the
@@ -693,6 +693,156 @@ func (x *StreamItem) GetRecord() *NewRecord {
 	return nil
 }
 
+// Several independent writes. The client libraries combine concurrent calls into one of these.
+type SubmitEachRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 128 items. Their total size, counting 40 extra bytes for each, is at most 1 MiB less 512 bytes
+	// (RECORD_TOO_LARGE).
+	Items []*StreamItem `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`
+	// The level to wait for, as in `SubmitRequest`.
+	WaitFor Level `protobuf:"varint,2,opt,name=wait_for,json=waitFor,proto3,enum=muniment.v1.Level" json:"wait_for,omitempty"`
+	// As in `SubmitRequest`. It must contain one single-record submission for each item, in order. With an
+	// admission, an item that the node refuses to forward fails the whole call, and nothing is written.
+	Admission []byte `protobuf:"bytes,3,opt,name=admission,proto3" json:"admission,omitempty"`
+	// As in `SubmitRequest`.
+	PinnedSize uint64 `protobuf:"varint,4,opt,name=pinned_size,json=pinnedSize,proto3" json:"pinned_size,omitempty"`
+	// As in `SubmitRequest`.
+	TrustedEpoch  uint64 `protobuf:"varint,5,opt,name=trusted_epoch,json=trustedEpoch,proto3" json:"trusted_epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitEachRequest) Reset() {
+	*x = SubmitEachRequest{}
+	mi := &file_muniment_v1_submit_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitEachRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitEachRequest) ProtoMessage() {}
+
+func (x *SubmitEachRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_submit_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitEachRequest.ProtoReflect.Descriptor instead.
+func (*SubmitEachRequest) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_submit_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *SubmitEachRequest) GetItems() []*StreamItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *SubmitEachRequest) GetWaitFor() Level {
+	if x != nil {
+		return x.WaitFor
+	}
+	return Level_LEVEL_UNSPECIFIED
+}
+
+func (x *SubmitEachRequest) GetAdmission() []byte {
+	if x != nil {
+		return x.Admission
+	}
+	return nil
+}
+
+func (x *SubmitEachRequest) GetPinnedSize() uint64 {
+	if x != nil {
+		return x.PinnedSize
+	}
+	return 0
+}
+
+func (x *SubmitEachRequest) GetTrustedEpoch() uint64 {
+	if x != nil {
+		return x.TrustedEpoch
+	}
+	return 0
+}
+
+// The results of independent writes.
+type SubmitEachResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The responding node.
+	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// For each item, in order, the record or the error that `Submit` would give it. All receipts are under one
+	// checkpoint. Once they fill 3 MiB, the remaining results have LEVEL_COSIGNED without a receipt: call
+	// `GetReceipt` for those.
+	Results []*SubmitResult `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
+	// Proofs that lead to the receipts' checkpoint from the request's `pinned_size`. Empty without a receipt.
+	Consistency   []*ConsistencyPath `protobuf:"bytes,3,rep,name=consistency,proto3" json:"consistency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SubmitEachResponse) Reset() {
+	*x = SubmitEachResponse{}
+	mi := &file_muniment_v1_submit_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SubmitEachResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SubmitEachResponse) ProtoMessage() {}
+
+func (x *SubmitEachResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_submit_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SubmitEachResponse.ProtoReflect.Descriptor instead.
+func (*SubmitEachResponse) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_submit_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *SubmitEachResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *SubmitEachResponse) GetResults() []*SubmitResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *SubmitEachResponse) GetConsistency() []*ConsistencyPath {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
+}
+
 // The next items of a call.
 type SubmitStreamRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -715,7 +865,7 @@ type SubmitStreamRequest struct {
 
 func (x *SubmitStreamRequest) Reset() {
 	*x = SubmitStreamRequest{}
-	mi := &file_muniment_v1_submit_proto_msgTypes[8]
+	mi := &file_muniment_v1_submit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +877,7 @@ func (x *SubmitStreamRequest) String() string {
 func (*SubmitStreamRequest) ProtoMessage() {}
 
 func (x *SubmitStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_submit_proto_msgTypes[8]
+	mi := &file_muniment_v1_submit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +890,7 @@ func (x *SubmitStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitStreamRequest.ProtoReflect.Descriptor instead.
 func (*SubmitStreamRequest) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_submit_proto_rawDescGZIP(), []int{8}
+	return file_muniment_v1_submit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SubmitStreamRequest) GetPosition() uint64 {
@@ -787,7 +937,7 @@ type SubmitStreamResponse struct {
 
 func (x *SubmitStreamResponse) Reset() {
 	*x = SubmitStreamResponse{}
-	mi := &file_muniment_v1_submit_proto_msgTypes[9]
+	mi := &file_muniment_v1_submit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -799,7 +949,7 @@ func (x *SubmitStreamResponse) String() string {
 func (*SubmitStreamResponse) ProtoMessage() {}
 
 func (x *SubmitStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_muniment_v1_submit_proto_msgTypes[9]
+	mi := &file_muniment_v1_submit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -812,7 +962,7 @@ func (x *SubmitStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitStreamResponse.ProtoReflect.Descriptor instead.
 func (*SubmitStreamResponse) Descriptor() ([]byte, []int) {
-	return file_muniment_v1_submit_proto_rawDescGZIP(), []int{9}
+	return file_muniment_v1_submit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SubmitStreamResponse) GetHeader() *ResponseHeader {
@@ -884,7 +1034,18 @@ const file_muniment_v1_submit_proto_rawDesc = "" +
 	"StreamItem\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\fR\trequestId\x12.\n" +
-	"\x06record\x18\x02 \x01(\v2\x16.muniment.v1.NewRecordR\x06record\"\xad\x01\n" +
+	"\x06record\x18\x02 \x01(\v2\x16.muniment.v1.NewRecordR\x06record\"\xd5\x01\n" +
+	"\x11SubmitEachRequest\x12-\n" +
+	"\x05items\x18\x01 \x03(\v2\x17.muniment.v1.StreamItemR\x05items\x12-\n" +
+	"\bwait_for\x18\x02 \x01(\x0e2\x12.muniment.v1.LevelR\awaitFor\x12\x1c\n" +
+	"\tadmission\x18\x03 \x01(\fR\tadmission\x12\x1f\n" +
+	"\vpinned_size\x18\x04 \x01(\x04R\n" +
+	"pinnedSize\x12#\n" +
+	"\rtrusted_epoch\x18\x05 \x01(\x04R\ftrustedEpoch\"\xbe\x01\n" +
+	"\x12SubmitEachResponse\x123\n" +
+	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x123\n" +
+	"\aresults\x18\x02 \x03(\v2\x19.muniment.v1.SubmitResultR\aresults\x12>\n" +
+	"\vconsistency\x18\x03 \x03(\v2\x1c.muniment.v1.ConsistencyPathR\vconsistency\"\xad\x01\n" +
 	"\x13SubmitStreamRequest\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\x04R\bposition\x12-\n" +
 	"\x05items\x18\x02 \x03(\v2\x17.muniment.v1.StreamItemR\x05items\x12-\n" +
@@ -912,7 +1073,7 @@ func file_muniment_v1_submit_proto_rawDescGZIP() []byte {
 }
 
 var file_muniment_v1_submit_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_muniment_v1_submit_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_muniment_v1_submit_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_muniment_v1_submit_proto_goTypes = []any{
 	(Level)(0),                   // 0: muniment.v1.Level
 	(*NewRecord)(nil),            // 1: muniment.v1.NewRecord
@@ -923,37 +1084,44 @@ var file_muniment_v1_submit_proto_goTypes = []any{
 	(*SubmitBatchRequest)(nil),   // 6: muniment.v1.SubmitBatchRequest
 	(*SubmitBatchResponse)(nil),  // 7: muniment.v1.SubmitBatchResponse
 	(*StreamItem)(nil),           // 8: muniment.v1.StreamItem
-	(*SubmitStreamRequest)(nil),  // 9: muniment.v1.SubmitStreamRequest
-	(*SubmitStreamResponse)(nil), // 10: muniment.v1.SubmitStreamResponse
-	(*Verdict)(nil),              // 11: muniment.v1.Verdict
-	(*status.Status)(nil),        // 12: google.rpc.Status
-	(*ResponseHeader)(nil),       // 13: muniment.v1.ResponseHeader
-	(*ConsistencyPath)(nil),      // 14: muniment.v1.ConsistencyPath
+	(*SubmitEachRequest)(nil),    // 9: muniment.v1.SubmitEachRequest
+	(*SubmitEachResponse)(nil),   // 10: muniment.v1.SubmitEachResponse
+	(*SubmitStreamRequest)(nil),  // 11: muniment.v1.SubmitStreamRequest
+	(*SubmitStreamResponse)(nil), // 12: muniment.v1.SubmitStreamResponse
+	(*Verdict)(nil),              // 13: muniment.v1.Verdict
+	(*status.Status)(nil),        // 14: google.rpc.Status
+	(*ResponseHeader)(nil),       // 15: muniment.v1.ResponseHeader
+	(*ConsistencyPath)(nil),      // 16: muniment.v1.ConsistencyPath
 }
 var file_muniment_v1_submit_proto_depIdxs = []int32{
-	11, // 0: muniment.v1.SubmittedRecord.verdict:type_name -> muniment.v1.Verdict
+	13, // 0: muniment.v1.SubmittedRecord.verdict:type_name -> muniment.v1.Verdict
 	0,  // 1: muniment.v1.SubmittedRecord.level:type_name -> muniment.v1.Level
 	2,  // 2: muniment.v1.SubmitResult.submitted:type_name -> muniment.v1.SubmittedRecord
-	12, // 3: muniment.v1.SubmitResult.error:type_name -> google.rpc.Status
+	14, // 3: muniment.v1.SubmitResult.error:type_name -> google.rpc.Status
 	1,  // 4: muniment.v1.SubmitRequest.record:type_name -> muniment.v1.NewRecord
 	0,  // 5: muniment.v1.SubmitRequest.wait_for:type_name -> muniment.v1.Level
-	13, // 6: muniment.v1.SubmitResponse.header:type_name -> muniment.v1.ResponseHeader
+	15, // 6: muniment.v1.SubmitResponse.header:type_name -> muniment.v1.ResponseHeader
 	2,  // 7: muniment.v1.SubmitResponse.submitted:type_name -> muniment.v1.SubmittedRecord
-	14, // 8: muniment.v1.SubmitResponse.consistency:type_name -> muniment.v1.ConsistencyPath
+	16, // 8: muniment.v1.SubmitResponse.consistency:type_name -> muniment.v1.ConsistencyPath
 	1,  // 9: muniment.v1.SubmitBatchRequest.records:type_name -> muniment.v1.NewRecord
 	0,  // 10: muniment.v1.SubmitBatchRequest.wait_for:type_name -> muniment.v1.Level
-	13, // 11: muniment.v1.SubmitBatchResponse.header:type_name -> muniment.v1.ResponseHeader
+	15, // 11: muniment.v1.SubmitBatchResponse.header:type_name -> muniment.v1.ResponseHeader
 	3,  // 12: muniment.v1.SubmitBatchResponse.results:type_name -> muniment.v1.SubmitResult
 	1,  // 13: muniment.v1.StreamItem.record:type_name -> muniment.v1.NewRecord
-	8,  // 14: muniment.v1.SubmitStreamRequest.items:type_name -> muniment.v1.StreamItem
-	0,  // 15: muniment.v1.SubmitStreamRequest.wait_for:type_name -> muniment.v1.Level
-	13, // 16: muniment.v1.SubmitStreamResponse.header:type_name -> muniment.v1.ResponseHeader
-	3,  // 17: muniment.v1.SubmitStreamResponse.results:type_name -> muniment.v1.SubmitResult
-	18, // [18:18] is the sub-list for method output_type
-	18, // [18:18] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	8,  // 14: muniment.v1.SubmitEachRequest.items:type_name -> muniment.v1.StreamItem
+	0,  // 15: muniment.v1.SubmitEachRequest.wait_for:type_name -> muniment.v1.Level
+	15, // 16: muniment.v1.SubmitEachResponse.header:type_name -> muniment.v1.ResponseHeader
+	3,  // 17: muniment.v1.SubmitEachResponse.results:type_name -> muniment.v1.SubmitResult
+	16, // 18: muniment.v1.SubmitEachResponse.consistency:type_name -> muniment.v1.ConsistencyPath
+	8,  // 19: muniment.v1.SubmitStreamRequest.items:type_name -> muniment.v1.StreamItem
+	0,  // 20: muniment.v1.SubmitStreamRequest.wait_for:type_name -> muniment.v1.Level
+	15, // 21: muniment.v1.SubmitStreamResponse.header:type_name -> muniment.v1.ResponseHeader
+	3,  // 22: muniment.v1.SubmitStreamResponse.results:type_name -> muniment.v1.SubmitResult
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_submit_proto_init() }
@@ -975,7 +1143,7 @@ func file_muniment_v1_submit_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_muniment_v1_submit_proto_rawDesc), len(file_muniment_v1_submit_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   10,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,8 +1,9 @@
 //! Loads that another program generates, so that each client library is measured as a service uses it.
 //!
-//! The program gets `callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS...`, and makes one client with
+//! The program gets `callers CONTEXTS_FILE commit|receipt|permit CONTEXT=WORKERS...`, and makes one client with
 //! default settings for each context. Its workers submit the record in the file `CONTEXT.record` beside the
-//! contexts, each time with another number after its exchange ID. The program prints `ready`, and works until
+//! contexts, each time with another number after its exchange ID. With `permit`, they ask for a permit that waits only
+//! for the commit, and the record cites nothing. The program prints `ready`, and works until
 //! its input ends. It then prints a line for each call: the context, the end in µs since 1970, and the µs
 //! that it took.
 
