@@ -28,6 +28,7 @@ pub(crate) mod objection;
 pub(crate) mod outside;
 pub(crate) mod party;
 mod period;
+mod permit;
 pub(crate) mod proposal;
 pub(crate) mod query;
 pub(crate) mod recall;

@@ -20,7 +20,7 @@ use crate::tls::{DialError, Dialler};
 use crate::trusted_bureau::TrustedBureau;
 
 /// How long the client waits beyond the deadline that it sent, so that the member's response arrives first.
-const GRACE: Duration = Duration::from_millis(250);
+pub(crate) const GRACE: Duration = Duration::from_millis(250);
 
 /// Appended to a refusal that another member of the same bureau might not have made.
 const NO_OTHER_SIGNER: &str =
@@ -66,6 +66,13 @@ impl Purpose {
 
         true
     }
+}
+
+/// Where an attempt goes, and when it ends. Its request has this as an extension.
+#[derive(Clone)]
+pub(crate) struct Route {
+    pub(crate) member: Arc<Member>,
+    pub(crate) end: Instant,
 }
 
 pub(crate) struct Reply<T> {
@@ -337,7 +344,7 @@ impl Caller {
     /// One attempt at a member that the caller has chosen, and to which it attributes the response.
     pub(crate) async fn once<R, T, F, Fut>(
         &self,
-        member: &Member,
+        member: &Arc<Member>,
         request: R,
         limit: Duration,
         send: F,
@@ -352,7 +359,7 @@ impl Caller {
     async fn attempt<R, T, F, Fut>(
         &self,
         purpose: Purpose,
-        member: &Member,
+        member: &Arc<Member>,
         request: R,
         limit: Duration,
         send: F,
@@ -372,7 +379,7 @@ impl Caller {
         let mut request = Request::new(request);
         request.set_timeout(left);
         // The member's bureau is known only after connecting. It decides whether the client signs a write.
-        request.extensions_mut().insert(member.bureau());
+        request.extensions_mut().insert(Route { member: Arc::clone(member), end });
         let reply = timeout(left + GRACE, send(channel, request)).await;
         let reply = reply.unwrap_or_else(|_| Err(Status::deadline_exceeded("no response in time")));
         match reply {

@@ -19,6 +19,7 @@ use crate::consistency::Comparisons;
 use crate::error::Error;
 use crate::evidence::EvidenceError;
 use crate::options::{Options, OptionsError};
+use crate::permit::Permits;
 use crate::pin::Pins;
 use crate::signer::Signer;
 use crate::tls::Dialler;
@@ -39,6 +40,7 @@ struct Inner {
     signer: Option<Signer>,
     pins: Pins,
     comparisons: Comparisons,
+    permits: Permits,
     bureau: Option<BureauNumber>,
     state_dir: Option<PathBuf>,
     clock_offset_ms: AtomicI64,
@@ -97,6 +99,7 @@ impl Client {
                 signer,
                 pins,
                 comparisons: Comparisons::default(),
+                permits: Permits::default(),
                 bureau: options.bureau,
                 state_dir: options.state_dir.clone(),
                 clock_offset_ms: AtomicI64::new(0),
@@ -200,6 +203,10 @@ impl Client {
 
     pub(crate) fn comparisons(&self) -> &Comparisons {
         &self.inner.comparisons
+    }
+
+    pub(crate) fn permits(&self) -> &Permits {
+        &self.inner.permits
     }
 
     pub(crate) fn verifier(&self) -> &Verifier {

@@ -50,7 +50,7 @@ impl Client {
 
     async fn status_of(
         &self,
-        member: &Member,
+        member: &Arc<Member>,
         request: admin::GetStatusRequest,
     ) -> Result<admin::GetStatusResponse, Error> {
         const CALL: &str = "GetStatus";
@@ -87,7 +87,7 @@ impl Client {
         join_all(calls).await
     }
 
-    async fn checkpoint_of(&self, member: &Member) -> Result<(Header, Checkpoint), Error> {
+    async fn checkpoint_of(&self, member: &Arc<Member>) -> Result<(Header, Checkpoint), Error> {
         const CALL: &str = "GetCheckpoint";
         let caller = self.caller();
         let began = Instant::now();

@@ -163,7 +163,7 @@ impl Error {
             Self::Unreachable { .. } => "check the endpoints and that the members are running",
             Self::CertificateRefused { .. } => CHECK_CERTIFICATE,
             Self::Foreign { code: Code::Unimplemented, .. } => {
-                "upgrade the members to 0.5.0 or later first, or give a member's client address (port 7443)"
+                "upgrade the members to 0.6.0 or later first, or give a member's client address (port 7443)"
             }
             Self::Foreign { .. } => "check that the endpoint is a member's client address (port 7443)",
             Self::Answer { .. } => {

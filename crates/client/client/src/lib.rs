@@ -69,6 +69,8 @@
 //! }
 //! ```
 //!
+//! A service that serves data calls [`Client::permit`] instead, which records an access only if it is allowed.
+//!
 //! [`Client::submit`], [`Client::submit_batch`], [`Client::submit_stream`], [`Client::receipt`],
 //! [`Client::query`], [`Client::check_and_date`] and [`Client::check_licence`] have examples too.
 //!
@@ -94,6 +96,7 @@ mod call;
 mod checked_access;
 mod client;
 mod cluster;
+mod combine;
 mod consistency;
 #[doc(hidden)]
 pub mod contexts;
@@ -110,6 +113,7 @@ mod member;
 mod members;
 mod offered_proofs;
 mod options;
+mod permit;
 mod pin;
 mod prepared;
 mod query;
@@ -138,6 +142,7 @@ pub use licence_check::{LicenceCheck, LicenceCheckOptions};
 pub use licence_status::LicenceStatus;
 pub use list::ListOptions;
 pub use options::{Authority, IdentityFiles, Options, OptionsError, RetryPolicy};
+pub use permit::{Denial, Permit, PermitError};
 pub use pin::StateError;
 pub use prepared::{Batch, Prepared};
 pub use query::{Answer, Page, QueryError, QueryOptions, names_persons};

@@ -9,6 +9,7 @@ use tokio::sync::Mutex;
 use tonic::transport::{Channel, Endpoint};
 
 use crate::client::ledger;
+use crate::combine::Queues;
 use crate::tls::{DialError, Dialler};
 
 /// The interval and the timeout of keep-alive pings.
@@ -41,6 +42,7 @@ pub(crate) struct Member {
     /// Whether it said that it has no majority, and no probe has shown otherwise since.
     lacks_quorum: AtomicBool,
     is_being_probed: AtomicBool,
+    pub(crate) queues: Queues,
 }
 
 impl Member {
@@ -53,6 +55,7 @@ impl Member {
             is_failing: AtomicBool::new(false),
             lacks_quorum: AtomicBool::new(false),
             is_being_probed: AtomicBool::new(false),
+            queues: Queues::default(),
         }
     }
 

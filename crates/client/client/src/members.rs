@@ -56,7 +56,7 @@ impl Client {
     /// The state of all nodes, as each endpoint sees it. Needs an administrator's certificate.
     pub async fn list_members(&self) -> Vec<(String, Result<admin::ListMembersResponse, Error>)> {
         const CALL: &str = "ListMembers";
-        let ask = async |member: &Member| {
+        let ask = async |member: &Arc<Member>| {
             let caller = self.caller();
             let began = Instant::now();
             let reply =

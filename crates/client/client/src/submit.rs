@@ -1,14 +1,14 @@
 //! Unary writes.
 
 use bytes::Bytes;
-use muniment_core::{Hash, Reason, RequestId, UnixMillis};
+use muniment_core::{Condition, Hash, Reason, RequestId, UnixMillis};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use muniment_proto::submitted::{Place, ResultError, SubmittedRecord};
 use muniment_proto::{FieldError, metadata, v1};
 
-use crate::call::Reply;
+use crate::call::{Reply, Route};
 use crate::client::{Client, malformed, refuted};
 use crate::error::{Class, Error};
 use crate::evidence::EvidenceError;
@@ -102,26 +102,14 @@ impl Client {
 
     async fn submit_once(&self, prepared: &Prepared, wait_for: Level) -> Result<Submitted, Error> {
         const CALL: &str = "Submit";
-        let request = v1::SubmitRequest {
-            request_id: Bytes::copy_from_slice(&prepared.request_id.0),
-            record: Some(prepared.record.clone().into()),
-            wait_for: v1::Level::from(wait_for).into(),
-            admission: Bytes::new(),
-            pinned_size: if wait_for == Level::Cosigned { self.pins().size_hint().0 } else { 0 },
-            trusted_epoch: self.trusted_epoch(),
-        };
-
-        let reply =
-            self.call(CALL, self.write_purpose(prepared.request_id), request, |mut ledger, mut request| {
-                request.get_mut().admission =
-                    self.admission(bureau_of(&request), [(prepared.request_id, &[prepared.digest][..])]);
-                async move { ledger.submit(request).await }
-            });
+        let purpose = self.write_purpose(prepared.request_id);
+        let reply = self
+            .caller()
+            .call(CALL, purpose, prepared, |channel, request| self.attempt_write(channel, request, wait_for));
 
         let Reply { response, member } = reply.await.map_err(|error| self.learn_clock(error))?;
         let endpoint = &member.address;
         self.header(CALL, endpoint, response.header)?;
-        self.comparisons().offered.keep(&response.consistency);
 
         let record = response.submitted;
         let record = record.ok_or_else(|| malformed(CALL, endpoint, FieldError::missing("submitted")))?;
@@ -131,9 +119,29 @@ impl Client {
         let Some(place) = record.place else {
             return Box::pin(self.with_receipt(submitted, prepared.digest, wait_for)).await;
         };
-        if record.level == Level::Cosigned {
+
+        let is_receipt_left_out = record.level == Level::Cosigned && record.receipt.is_empty();
+        let needs_proof = prepared.request_id.condition() == Some(Condition::Allowed)
+            && record.level == Level::Committed
+            && !self.caller().trusts(endpoint);
+
+        if is_receipt_left_out || needs_proof {
+            submitted.level = Level::Committed;
+            submitted = Box::pin(self.with_receipt(submitted, prepared.digest, Level::Cosigned)).await?;
+        } else if record.level == Level::Cosigned {
             submitted.receipt =
                 Some(self.own_receipt(endpoint, prepared.digest, place, record.receipt).await?);
+        }
+
+        // Data is served on this result, so another bureau's word is not enough.
+        if needs_proof && submitted.receipt.is_none() {
+            let last = format!("{endpoint} belongs to another bureau, and gave no receipt");
+            return Err(Error::OutcomeUnknown {
+                call: CALL,
+                request_id: prepared.request_id,
+                tries: 1,
+                last,
+            });
         }
         Ok(submitted)
     }
@@ -294,5 +302,5 @@ impl Client {
 
 /// The bureau of the member that a request is about to go to.
 fn bureau_of<R>(request: &tonic::Request<R>) -> Bureau {
-    request.extensions().get().copied().unwrap_or(Bureau::Unknown)
+    request.extensions().get::<Route>().map_or(Bureau::Unknown, |route| route.member.bureau())
 }

@@ -3,6 +3,7 @@
 mod arguments;
 mod check;
 mod literal;
+mod permit;
 mod record;
 mod refusals;
 
@@ -15,6 +16,14 @@ use crate::exit::Exit;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccessCommand {
+    /// Record an access before you serve it, if a grant allows it. Serve it only after exit code 0.
+    ///
+    /// The grant is found for you. The ledger decides and records in one step, so neither a revocation nor another
+    /// caller's rows can come between. If the access is not allowed, the attempt is recorded as refused, and the exit
+    /// code is 7. If you then serve nothing after all, run `muniment record not-served`.
+    ///
+    /// It needs rules version 6.
+    Permit(permit::PermitArguments),
     /// Tell whether a grant covers an access, and which flags stand against it.
     ///
     /// The grant is found for you. Exits with code 0 if the access is covered, and 7 if it is not. Nothing is
@@ -49,6 +58,7 @@ pub(crate) enum AccessCommand {
 
 pub(crate) async fn run(client: &Client, command: AccessCommand) -> anyhow::Result<Exit> {
     match command {
+        AccessCommand::Permit(arguments) => Box::pin(permit::run(client, arguments)).await,
         AccessCommand::Check(arguments) => Box::pin(check::run(client, arguments)).await,
         AccessCommand::Record(arguments) => Box::pin(record::run(client, arguments)).await,
         AccessCommand::Refusals(arguments) => Box::pin(refusals::run(client, &arguments)).await,

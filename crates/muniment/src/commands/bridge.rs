@@ -51,10 +51,14 @@ pub(super) async fn run(
     for (name, address) in bridge.addresses() {
         console::result(format_args!("{name} {address}"))?;
     }
-    tokio::select! {
+
+    let ended = tokio::select! {
         failed = bridge.wait() => Ok(failed.map(|()| Exit::Ok)?),
         _ = terminated.recv() => Ok(Exit::Ok),
-    }
+    };
+
+    client.finish_corrections().await;
+    ended
 }
 
 /// A file beside the configuration wins over a built-in mapping of that name.

@@ -30,6 +30,11 @@ use crate::exit::{Exit, Missing};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum LicenceCommand {
+    /// Record a licence's use before you rely on it, if it is valid. Rely on it only after exit code 0.
+    ///
+    /// If it is not valid, it is recorded as only checked, and the exit code is 7. Nothing is recorded if a required
+    /// consent is missing. The result says nothing about the holder. It needs rules version 6.
+    Permit(check::permit::PermitArguments),
     /// Tell whether a licence is valid, and optionally record its use.
     ///
     /// Exits with code 0 if it is valid, 7 if it is not valid or a required consent is missing, 4 if it is
@@ -83,6 +88,7 @@ const NONE_IN_PERIOD: &str = "this licence has records, but none in that period:
 
 pub(crate) async fn run(client: &Client, command: LicenceCommand) -> anyhow::Result<Exit> {
     match command {
+        LicenceCommand::Permit(arguments) => Box::pin(check::permit::run(client, arguments)).await,
         LicenceCommand::Check(arguments) => Box::pin(check::run(client, &arguments)).await,
         LicenceCommand::Issue(arguments) => Box::pin(write::issue(client, arguments)).await,
         LicenceCommand::Renew(arguments) => Box::pin(write::renew(client, arguments)).await,

@@ -58,6 +58,8 @@ pub(crate) enum RecordCommand {
     /// A correction does not change what is in force. For that, use `muniment authorisation amend`,
     /// `muniment catalogue update` or `muniment licence renew`.
     Correct(correct::CorrectArguments),
+    /// Correct a permit's record, because nothing was served under it. That frees its rows.
+    NotServed(super::permit::NotServedArguments),
     /// Fetch one record and verify its inclusion proof.
     Get(GetArguments),
     /// List records by kind, flag, submitter or time.
@@ -287,6 +289,7 @@ pub(crate) async fn run(
         RecordCommand::Encode(arguments) => write::encode(connection, client, &arguments),
         RecordCommand::Submit(arguments) => write::submit(connection, client, &arguments).await,
         RecordCommand::Correct(arguments) => Box::pin(correct::correct(client, arguments)).await,
+        RecordCommand::NotServed(arguments) => super::permit::not_served(client, &arguments).await,
         RecordCommand::Get(arguments) => read::get(client, &arguments).await,
         RecordCommand::List(arguments) => read::list(client, &arguments).await,
         RecordCommand::Watch(arguments) => read::watch(client, &arguments).await,

@@ -20,7 +20,7 @@ use crate::ledger::Ledger;
 
 /// A message that the liar may alter.
 pub(crate) enum Intercepted<'a> {
-    Submit(&'a mut v1::SubmitResponse),
+    Submit(&'a mut v1::SubmitEachResponse),
     Record(&'a mut v1::GetRecordResponse),
     Page(&'a mut v1::ListRecordsResponse),
     Question(&'a mut v1::QueryRequest),
@@ -87,7 +87,16 @@ impl LedgerService for Liar {
     type WatchRecordsStream = BoxStream<'static, Result<v1::WatchRecordsResponse, Status>>;
 
     async fn submit(&self, request: Request<v1::SubmitRequest>) -> GrpcResult<v1::SubmitResponse> {
-        self.alter(self.real().submit(request.into_inner()).await, |response| Intercepted::Submit(response))
+        self.real().submit(request.into_inner()).await
+    }
+
+    async fn submit_each(
+        &self,
+        request: Request<v1::SubmitEachRequest>,
+    ) -> GrpcResult<v1::SubmitEachResponse> {
+        self.alter(self.real().submit_each(request.into_inner()).await, |response| {
+            Intercepted::Submit(response)
+        })
     }
 
     async fn submit_batch(

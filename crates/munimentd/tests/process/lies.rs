@@ -8,6 +8,7 @@ use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use muniment_proto::v1;
+use muniment_proto::v1::submit_result::Result as ItemResult;
 
 use crate::ledger::{Ledger, leaf};
 use crate::liar::{Intercepted, liar};
@@ -63,7 +64,7 @@ async fn a_forged_receipt_is_refused_also_where_a_submission_brings_it() {
     let lie = move |intercepted: Intercepted<'_>| match intercepted {
         Intercepted::Receipt(response) => response.receipt = swapped.clone(),
         Intercepted::Submit(response) => {
-            if let Some(submitted) = &mut response.submitted {
+            if let Some(ItemResult::Submitted(submitted)) = &mut response.results[0].result {
                 submitted.receipt = swapped.clone();
             }
         }
@@ -79,7 +80,7 @@ async fn a_forged_receipt_is_refused_also_where_a_submission_brings_it() {
     // The right leaf's receipt, for other bytes than were submitted.
     let lie = move |intercepted: Intercepted<'_>| {
         if let Intercepted::Submit(response) = intercepted
-            && let Some(submitted) = &mut response.submitted
+            && let Some(ItemResult::Submitted(submitted)) = &mut response.results[0].result
         {
             (submitted.leaf_index, submitted.receipt) = (Some(other.0), real.clone());
         }

@@ -45,7 +45,7 @@ const DATA_SET: &str = "dataset:0";
 /// The versions of the grant, which have 8 KiB each.
 const VERSIONS: usize = 30;
 
-const WRITES: [&str; 3] = ["Submit", "SubmitBatch", "SubmitStream"];
+const WRITES: [&str; 4] = ["Submit", "SubmitEach", "SubmitBatch", "SubmitStream"];
 
 /// The leaves that requests name.
 #[derive(Default)]

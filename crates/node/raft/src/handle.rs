@@ -178,10 +178,22 @@ impl<R: Environment> Handle<R> {
     /// [`ReceiptError`]. An invalid proof is never returned.
     pub async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         let checkpoint = self.wait_cosigned(muniment_core::TreeSize::after(leaf)).await?;
+        self.receipt_under(leaf, &checkpoint).await
+    }
+
+    /// The receipt of a leaf under a cosigned checkpoint that covers it.
+    ///
+    /// # Errors
+    /// As [`Self::receipt`].
+    pub async fn receipt_under(
+        &self,
+        leaf: LeafIndex,
+        checkpoint: &Checkpoint,
+    ) -> Result<ProvenReceipt, ReceiptError> {
         let view = self.wait_size(checkpoint.body.size).await?;
 
         let members = self.core.membership.now();
-        prove((&members.roster, &members.verifier), &view, leaf, &checkpoint, &self.core.lifecycle)
+        prove((&members.roster, &members.verifier), &view, leaf, checkpoint, &self.core.lifecycle)
     }
 
     /// Waits for a tree of `size` leaves. A node that has just started can have a checkpoint beyond its tree.

@@ -23,8 +23,8 @@ use crate::deadline::Deadline;
 use crate::ledger_metrics::COMMITTED;
 use crate::rate_limit::InFlight;
 use crate::refused::{ApiResult, Refused};
-use crate::rights;
 use crate::service::Service;
+use crate::{not_served, rights};
 
 /// Validated records, ready to be passed to the node.
 pub(crate) enum Admitted {
@@ -75,7 +75,7 @@ pub(crate) fn decode_into(
     }
 
     let kind = record::kind(record);
-    kind.into_iter().try_for_each(|kind| check_role(caller, kind, record))?;
+    kind.into_iter().try_for_each(|kind| check_role(service, caller, kind, record))?;
     check_licence(service, record).map_err(|error| FieldError::from(error).within("record"))?;
     check_import_position(service, record)?;
 
@@ -118,7 +118,12 @@ fn check_import_position(service: &Service, record: &records::Record) -> Result<
 }
 
 /// Refuses a record that is not for the caller's role.
-fn check_role(caller: &Caller, kind: Kind, record: &records::Record) -> Result<(), FieldError> {
+fn check_role(
+    service: &Service,
+    caller: &Caller,
+    kind: Kind,
+    record: &records::Record,
+) -> Result<(), FieldError> {
     if caller.revokes_itself(record) {
         return Ok(());
     }
@@ -132,7 +137,8 @@ fn check_role(caller: &Caller, kind: Kind, record: &records::Record) -> Result<(
         return Err(FieldError::new(reason, field(), detail));
     }
 
-    let field = if !rights::may_submit(role, kind) {
+    let may_submit = rights::may_submit(role, kind) || not_served::is_by_reporter(service, caller, record)?;
+    let field = if !may_submit {
         field()
     } else if record.stream.as_ref().is_some_and(|stream| !rights::may_use_stream(role, &stream.id)) {
         "record.stream".to_owned()
@@ -184,7 +190,7 @@ pub(crate) fn check_clock(service: &Service, id: RequestId) -> ApiResult<()> {
 }
 
 /// Refuses a condition that the rules in force would not judge.
-fn check_condition(service: &Service, id: RequestId) -> ApiResult<()> {
+pub(crate) fn check_condition(service: &Service, id: RequestId) -> ApiResult<()> {
     if id.is_uuid_v7() || id.is_valid_under(service.node.view()?.state.head().rules) {
         return Ok(());
     }

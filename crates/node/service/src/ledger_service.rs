@@ -16,7 +16,7 @@ use crate::read::{
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
-use crate::{encode_record, members, submit, submit_stream};
+use crate::{encode_record, members, submit, submit_each, submit_stream};
 
 pub(crate) struct LedgerApi(pub(crate) Arc<Service>);
 
@@ -39,7 +39,16 @@ impl LedgerService for LedgerApi {
 
     async fn submit(&self, request: Request<v1::SubmitRequest>) -> GrpcResult<v1::SubmitResponse> {
         let call = call_of(&request)?;
-        let answered = submit::submit(&self.0, &call, request.into_inner()).await;
+        let answered = submit_each::submit(&self.0, &call, request.into_inner()).await;
+        result(delay_if_limited(answered, call.deadline).await)
+    }
+
+    async fn submit_each(
+        &self,
+        request: Request<v1::SubmitEachRequest>,
+    ) -> GrpcResult<v1::SubmitEachResponse> {
+        let call = call_of(&request)?;
+        let answered = submit_each::submit_each(&self.0, &call, request.into_inner()).await;
         result(delay_if_limited(answered, call.deadline).await)
     }
 

@@ -47,6 +47,7 @@ pub(crate) const QUERY: &str = "/muniment.v1.LedgerService/Query";
 /// Every method of the public port, with the lane in which it is charged. Streams of writes are counted instead.
 const TABLE: &[(&str, Access, Option<Lane>)] = &[
     ("/muniment.v1.LedgerService/Submit", Access::Writers, Some(Lane::Writes)),
+    ("/muniment.v1.LedgerService/SubmitEach", Access::Writers, Some(Lane::Writes)),
     ("/muniment.v1.LedgerService/SubmitBatch", Access::Writers, Some(Lane::Writes)),
     ("/muniment.v1.LedgerService/SubmitStream", Access::Writers, None),
     ("/muniment.v1.LedgerService/CheckAccess", Access::Checkers, Some(Lane::Lookups)),

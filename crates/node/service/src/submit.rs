@@ -1,4 +1,4 @@
-//! `Submit` and `SubmitBatch`.
+//! `SubmitBatch`, and the results of every write.
 
 use std::sync::Arc;
 
@@ -16,53 +16,10 @@ use tracing::instrument;
 use crate::admit::{self, Candidates};
 use crate::caller::Caller;
 use crate::deadline::Deadline;
-use crate::read::proofs;
 use crate::read::secondary_index::IndexKey;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::service::Service;
-
-#[instrument(name = "record.submit", skip_all, fields(bureau = call.caller.bureau.0, leaf))]
-pub(crate) async fn submit(
-    service: &Arc<Service>,
-    call: &Call,
-    request: v1::SubmitRequest,
-) -> ApiResult<v1::SubmitResponse> {
-    let pinned_size = request.pinned_size;
-    let mut consistency = Vec::new();
-    let trusted_epoch = request.trusted_epoch;
-    let submission = Submission::try_from(request)?;
-    let id = submission.request_id;
-    let wait_for = submission.wait_for;
-
-    let outcome = write(service, &call.caller, submission, |_| "record".to_owned(), call.deadline).await?;
-    let Some(first) = outcome.outcomes.first() else {
-        return Err(Refused::internal("the node returned no outcome"));
-    };
-
-    let mut submitted = submitted(service, first, id, &outcome, call.deadline).await?;
-    let place = submitted.place;
-    tracing::Span::current().record("leaf", place.map(|place| place.leaf.0));
-
-    if wait_for == Level::Cosigned
-        && let Some(Place { leaf, .. }) = place
-        && service.wait_cosigned(needed(first, outcome.size), call.deadline).await
-    {
-        match proofs::make_receipt(service, leaf, trusted_epoch).await {
-            Ok(proven) => {
-                submitted.level = Level::Cosigned;
-                submitted.receipt = proven.text.into();
-                consistency = proofs::consistency(service, pinned_size, &proven.receipt.checkpoint);
-            }
-            // An error would hide that the record is written. The acknowledgement reports the level reached.
-            Err(error) => {
-                tracing::error!(leaf = leaf.0, %error, "cannot build the receipt of a record that was just written")
-            }
-        }
-    }
-
-    Ok(v1::SubmitResponse { header: Some(service.header()), submitted: Some(submitted.into()), consistency })
-}
 
 /// Appends several records under one request id.
 #[instrument(name = "record.submit", skip_all, fields(bureau = call.caller.bureau.0, records))]
@@ -76,8 +33,7 @@ pub(crate) async fn submit_batch(
 
     let id = submission.request_id;
     let wait_for = submission.wait_for;
-    let path = |position| format!("records[{position}]");
-    let outcome = write(service, &call.caller, submission, path, call.deadline).await?;
+    let outcome = write(service, &call.caller, submission, call.deadline).await?;
 
     let ids = std::iter::repeat_n(id, outcome.outcomes.len());
     let results = results(service, ids, &outcome, wait_for, call.deadline).await;
@@ -89,7 +45,6 @@ async fn write(
     service: &Arc<Service>,
     caller: &Caller,
     submission: Submission,
-    path: impl Fn(usize) -> String,
     deadline: Deadline,
 ) -> ApiResult<SubmissionOutcome> {
     let Submission { request_id, records, wait_for, admission } = submission;
@@ -98,7 +53,7 @@ async fn write(
     let in_flight = service.rates.admit(caller.bureau, records.len(), bytes);
     let in_flight = in_flight.inspect_err(|_| service.metrics.rate_limited(caller.bureau))?;
 
-    if admit::decode_all(service, caller, &records, path)? {
+    if admit::decode_all(service, caller, &records, |position| format!("records[{position}]"))? {
         admit::check_clock(service, request_id)?;
     }
 
@@ -117,7 +72,7 @@ async fn write(
 }
 
 /// Describes which records of an expired submission are already in the ledger.
-async fn describe_earlier_attempt(
+pub(crate) async fn describe_earlier_attempt(
     service: &Service,
     records: &[NewRecord],
     refused: &SubmissionOutcome,
@@ -165,6 +120,22 @@ pub(crate) async fn results(
     wait_for: Level,
     deadline: Deadline,
 ) -> Vec<v1::SubmitResult> {
+    let results = acknowledgements(service, ids, outcome, wait_for, deadline).await;
+    results.into_iter().map(encode_result).collect()
+}
+
+pub(crate) fn encode_result(result: ApiResult<SubmittedRecord>) -> v1::SubmitResult {
+    result.map_err(Refused::into_report).into()
+}
+
+/// As [`results`], before they are encoded.
+pub(crate) async fn acknowledgements(
+    service: &Arc<Service>,
+    ids: impl IntoIterator<Item = RequestId>,
+    outcome: &SubmissionOutcome,
+    wait_for: Level,
+    deadline: Deadline,
+) -> Vec<ApiResult<SubmittedRecord>> {
     let mut results = Vec::with_capacity(outcome.outcomes.len());
     for (id, one) in ids.into_iter().zip(&outcome.outcomes) {
         results.push(submitted(service, one, id, outcome, deadline).await);
@@ -179,7 +150,7 @@ pub(crate) async fn results(
         written.filter(|record| record.place.is_some()).for_each(|record| record.level = Level::Cosigned);
     }
 
-    results.into_iter().map(|result| result.map_err(Refused::into_report).into()).collect()
+    results
 }
 
 /// The size that a checkpoint must have to cover an outcome's leaf; 0 if it has none.

@@ -4,20 +4,21 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs::File;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use muniment_log_parser::Mapping;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::net::TcpListener;
 
-use crate::config::{Config, IntakeConfig};
+use crate::config::Config;
 use crate::context::{Context, Running, Tasks};
 use crate::error::BridgeError;
-use crate::expiry::{Certificates, INTAKE};
+use crate::expiry::{CLIENT, Certificates, INTAKE, PERMITS};
 use crate::listener::{BySource, serve};
 use crate::metrics::Metrics;
 use crate::pending;
+use crate::permits::Permits;
 use crate::rejects::Rejects;
 use crate::secrets::TlsIdentity;
 use crate::source::{Source, Sources};
@@ -52,7 +53,8 @@ impl Bridge {
             contexts.push(Running::start(open(name.as_deref())?, name, sources, &mut bridge.tasks)?);
         }
 
-        bridge.listen(config, &sources, &contexts).await?;
+        let for_permits = config.permits.as_ref().map(|_| open(None)).transpose()?;
+        bridge.listen(config, &sources, &contexts, for_permits).await?;
         Ok(bridge)
     }
 
@@ -61,16 +63,18 @@ impl Bridge {
         config: &Config,
         sources: &Sources,
         contexts: &[Running],
+        for_permits: Option<Context>,
     ) -> Result<(), BridgeError> {
         let state =
             config.state.as_ref().filter(|_| config.intake.is_some()).map(|state| config.dir.join(state));
         let rejects = state.as_ref().map(|state| self.open_state(state, sources)).transpose()?;
-        let metrics = Arc::new(Metrics::new(sources, rejects.clone(), certificates(config, contexts)));
+        let certificates = certificates(config, contexts, for_permits.as_ref());
+        let metrics = Arc::new(Metrics::new(sources, rejects.clone(), certificates));
 
         if let (Some(intake), Some(state), Some(rejects)) = (&config.intake, state, rejects) {
             let handlers =
                 by_source(contexts, |context| context.intake(&state, (&metrics, &rejects), &mut self.tasks))?;
-            let tls = tls(config, intake)?;
+            let tls = tls(config, "intake", [&intake.certificate, &intake.key])?;
             let listener = self.bind("intake", intake.listen).await?;
             self.spawn(serve(listener, tls, handlers));
         }
@@ -87,6 +91,13 @@ impl Bridge {
             for table in checks.flat_map(|check| check.tables.clone()) {
                 self.spawn(async move { table.reload().await });
             }
+        }
+
+        if let Some((permits, context)) = config.permits.as_ref().zip(for_permits) {
+            let handler = Arc::new(Permits::open(context.client, config.dir.join(&permits.token_file))?);
+            let tls = tls(config, "permits", [&permits.certificate, &permits.key])?;
+            let listener = self.bind("permits", permits.listen).await?;
+            self.spawn(serve(listener, tls, handler));
         }
 
         if let Some(internal) = &config.internal {
@@ -158,18 +169,23 @@ fn by_source<H>(
     Ok(Arc::new(BySource(handlers)))
 }
 
-fn certificates(config: &Config, contexts: &[Running]) -> Certificates {
-    let intake = config
-        .intake
-        .iter()
-        .flat_map(|intake| &intake.certificate)
-        .map(|file| (INTAKE.to_owned(), config.dir.join(file)));
-    Certificates(intake.chain(contexts.iter().map(Running::certificate)).collect())
+fn certificates(config: &Config, contexts: &[Running], for_permits: Option<&Context>) -> Certificates {
+    let intake = config.intake.iter().flat_map(|intake| &intake.certificate).map(|file| (INTAKE, file));
+    let permits = config.permits.iter().flat_map(|permits| &permits.certificate).map(|file| (PERMITS, file));
+    let listeners = intake.chain(permits).map(|(name, file)| (name.to_owned(), config.dir.join(file)));
+
+    let mut clients = BTreeMap::from_iter(contexts.iter().map(Running::certificate));
+    clients.extend(for_permits.map(|context| (CLIENT.to_owned(), context.certificate.clone())));
+    Certificates(listeners.chain(clients).collect())
 }
 
-fn tls(config: &Config, intake: &IntakeConfig) -> Result<Option<TlsIdentity>, BridgeError> {
-    let files = intake.certificate.as_ref().zip(intake.key.as_ref());
+fn tls(
+    config: &Config,
+    name: &str,
+    [certificate, key]: [&Option<PathBuf>; 2],
+) -> Result<Option<TlsIdentity>, BridgeError> {
+    let files = certificate.as_ref().zip(key.as_ref());
     let opened =
         files.map(|(certificate, key)| TlsIdentity::open(config.dir.join(certificate), config.dir.join(key)));
-    opened.transpose().map_err(|what| BridgeError::config("intake", what))
+    opened.transpose().map_err(|what| BridgeError::config(name, what))
 }

@@ -21,6 +21,7 @@ pub struct Config {
     pub(crate) state: Option<PathBuf>,
     pub(crate) intake: Option<IntakeConfig>,
     pub(crate) check: Option<CheckConfig>,
+    pub(crate) permits: Option<PermitsConfig>,
     pub(crate) internal: Option<InternalConfig>,
     #[serde(default)]
     pub(crate) sources: BTreeMap<String, SourceConfig>,
@@ -32,6 +33,15 @@ pub(crate) struct IntakeConfig {
     pub(crate) listen: SocketAddr,
     pub(crate) certificate: Option<PathBuf>,
     pub(crate) key: Option<PathBuf>,
+}
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PermitsConfig {
+    pub(crate) listen: SocketAddr,
+    pub(crate) certificate: Option<PathBuf>,
+    pub(crate) key: Option<PathBuf>,
+    pub(crate) token_file: PathBuf,
 }
 
 #[derive(Debug, Deserialize)]
@@ -138,22 +148,19 @@ impl Config {
         let refuse = |key: &str, what: &str| Err(BridgeError::config(key, what));
 
         if let Some(IntakeConfig { listen, certificate, key }) = &config.intake {
-            if certificate.is_some() != key.is_some() {
-                return refuse("intake", "set both `certificate` and `key`, or neither");
-            }
-            if key.is_none() && !listen.ip().is_loopback() {
-                let what = "tokens would cross the network in plain text: set `intake.certificate` and \
-                            `intake.key`, or listen on 127.0.0.1";
-                return refuse("intake.listen", what);
-            }
+            check_tls("intake", *listen, [certificate, key])?;
             if config.state.is_none() {
                 return refuse("state", "the intake needs a directory of its own: set one");
             }
         }
 
+        if let Some(PermitsConfig { listen, certificate, key, .. }) = &config.permits {
+            check_tls("permits", *listen, [certificate, key])?;
+        }
+
         match &config.check {
-            None if config.intake.is_none() => {
-                return refuse("intake", "set `intake.listen` or `check.listen`");
+            None if config.intake.is_none() && config.permits.is_none() => {
+                return refuse("intake", "set `intake.listen`, `check.listen` or `permits.listen`");
             }
             Some(check) if !check.listen.ip().is_loopback() => {
                 let what = "the check has no authentication: listen on 127.0.0.1, beside the gateway";
@@ -165,7 +172,7 @@ impl Config {
             _ => {}
         }
 
-        if config.sources.is_empty() {
+        if config.sources.is_empty() && config.intake.is_some() {
             return refuse("sources", "add a table [sources.NAME] with a `mapping`");
         }
         for (name, source) in &config.sources {
@@ -196,6 +203,26 @@ impl Config {
     }
 }
 
+/// Refuses a listener at which tokens would cross the network unprotected.
+fn check_tls(
+    name: &str,
+    listen: SocketAddr,
+    [certificate, key]: [&Option<PathBuf>; 2],
+) -> Result<(), BridgeError> {
+    if certificate.is_some() != key.is_some() {
+        return Err(BridgeError::config(name, "set both `certificate` and `key`, or neither"));
+    }
+
+    if key.is_none() && !listen.ip().is_loopback() {
+        let what = format!(
+            "tokens would cross the network in plain text: set `{name}.certificate` and `{name}.key`, or listen on \
+             127.0.0.1"
+        );
+        return Err(BridgeError::config(format!("{name}.listen"), what));
+    }
+    Ok(())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -208,6 +235,12 @@ mod tests {
         Config::parse(VALID).unwrap();
         for (from, to, expected) in [
             ("127.0.0.1", "0.0.0.0", "intake.listen: tokens would"),
+            (
+                "state = 's'",
+                "state = 's'\npermits = { listen = '[::]:3', token_file = 't' }",
+                "permits.listen: tokens would",
+            ),
+            ("state = 's'", "permits.listen = '[::1]:3'", "missing field `token_file`"),
             ("[::1]", "[::]", "check.listen: the check has no authentication"),
             ("state = 's'", "", "state: the intake needs"),
             ("state = 's'", "intake.key = 'k'", "intake: set both"),

@@ -21,6 +21,7 @@ use tracing::Instrument as _;
 use crate::check::{Check, Judge};
 use crate::config::CheckConfig;
 use crate::error::BridgeError;
+use crate::expiry::CLIENT;
 use crate::grants::Grants;
 use crate::intake::Intake;
 use crate::metrics::Metrics;
@@ -104,7 +105,7 @@ impl Running {
 
     /// The context's label in metrics, and the path of its certificate.
     pub(crate) fn certificate(&self) -> (String, PathBuf) {
-        let label = self.name.as_ref().map_or_else(|| "client".to_owned(), |name| format!("client:{name}"));
+        let label = self.name.as_ref().map_or_else(|| CLIENT.to_owned(), |name| format!("client:{name}"));
         (label, self.context.certificate.clone())
     }
 

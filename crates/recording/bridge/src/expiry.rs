@@ -5,8 +5,10 @@ use std::path::PathBuf;
 use muniment_io::pem;
 
 pub(crate) const INTAKE: &str = "intake";
+pub(crate) const PERMITS: &str = "permits";
+pub(crate) const CLIENT: &str = "client";
 
-/// The files of the bridge's certificates, each with the name of its use: `intake`, `client`, or
+/// The files of the bridge's certificates, each with the name of its use: `intake`, `permits`, `client`, or
 /// `client:NAME` for a source's own context.
 pub(crate) struct Certificates(pub(crate) Vec<(String, PathBuf)>);
 
@@ -21,12 +23,13 @@ impl Certificates {
         })
     }
 
-    /// The name of an expired certificate that makes the bridge unready: the intake's, or a client's if all
+    /// The name of an expired certificate that makes the bridge unready: a listener's, or a client's if all
     /// of those have expired. One bureau's expired certificate must not stop the other bureaus' routes.
     pub(crate) fn disabling(&self, now: i64) -> Option<&String> {
         let expired: Vec<&String> =
             self.expiries().filter(|(_, expiry)| *expiry < now).map(|(name, _)| name).collect();
-        let is_any_valid = self.0.iter().any(|(name, _)| name != INTAKE && !expired.contains(&name));
-        expired.into_iter().find(|name| *name == INTAKE || !is_any_valid)
+        let is_any_valid =
+            self.0.iter().any(|(name, _)| name.starts_with(CLIENT) && !expired.contains(&name));
+        expired.into_iter().find(|name| !name.starts_with(CLIENT) || !is_any_valid)
     }
 }

@@ -1,5 +1,6 @@
 //! Connects gateways to the ledger (`docs/gateway.md`). The *intake* records the log rows that
-//! shippers post. The *check* tells a gateway whether a request would be flagged, and never writes.
+//! shippers post. The *check* tells a gateway whether a request would be flagged, and never writes. *Permits*
+//! offer the library's call of that name to services in other languages.
 //!
 //! Guarantees: the intake answers 200 only when every row of a body is cosigned, skipped by the mapping or
 //! flushed to a rejects file; a row with an ID is written once, however often it is delivered; an enforcing
@@ -50,6 +51,7 @@ mod listener;
 mod lookup;
 mod metrics;
 mod pending;
+mod permits;
 mod refusal;
 mod rejects;
 mod secrets;

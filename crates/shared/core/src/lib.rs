@@ -91,6 +91,7 @@ mod records {
     pub mod identifier;
     pub(crate) mod kind;
     pub mod limits;
+    pub mod not_served;
     pub mod parties;
     pub mod personal_data;
     pub mod schema;
@@ -138,8 +139,8 @@ pub use records::condition::Condition;
 pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{
-    admission, batch, canonical, cells, digest, follow_up, grant_index, identifier, limits, parties,
-    personal_data, schema, spelling, tag, terms,
+    admission, batch, canonical, cells, digest, follow_up, grant_index, identifier, limits, not_served,
+    parties, personal_data, schema, spelling, tag, terms,
 };
 pub use trees::stub::{Stub, StubError};
 pub use trees::suite::{Hash, HashInputs, HashSuite, LeafHasher, Suite, Tree};

@@ -17,6 +17,8 @@ pub const SUBMISSION_BYTES_MAX: usize = BATCH_BYTES_MAX - 512;
 pub const RECORD_OVERHEAD: usize = 20;
 /// The overhead of a submission: its request ID and count.
 pub const SUBMISSION_OVERHEAD: usize = 20;
+/// The most items of one `SubmitEach`.
+pub const EACH_ITEMS_MAX: usize = 128;
 /// The largest admission. One with 2,048 submissions is smaller.
 pub const ADMISSION_BYTES_MAX: usize = 64 * 1024;
 
@@ -31,7 +33,7 @@ pub enum Level {
     Cosigned,
 }
 
-/// One `Submit` or `SubmitBatch`.
+/// One `SubmitBatch`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Submission {
     /// UUIDv7.
@@ -41,6 +43,17 @@ pub struct Submission {
     /// What to wait for.
     pub wait_for: Level,
     /// The submitter's own admission, of exactly this request ID and count. Signature and root are unchecked.
+    pub admission: Option<Admission>,
+}
+
+/// One `SubmitEach`. A `Submit` is the case of one item.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SeparateSubmissions {
+    /// 1 to 128 items that fit one entry, or why each is malformed. With an admission, none is.
+    pub items: Vec<Result<StreamItem, FieldError>>,
+    /// What to wait for.
+    pub wait_for: Level,
+    /// The submitter's own admission, of exactly these items. Its signature and root are not checked.
     pub admission: Option<Admission>,
 }
 
@@ -57,7 +70,7 @@ pub struct StreamMessage {
     pub admission: Option<Admission>,
 }
 
-/// One record of a stream.
+/// One record with its own request ID.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamItem {
     /// UUIDv7.
@@ -111,13 +124,35 @@ impl From<NewRecord> for v1::NewRecord {
     }
 }
 
-impl TryFrom<v1::SubmitRequest> for Submission {
-    type Error = RequestError;
+impl From<v1::SubmitRequest> for v1::SubmitEachRequest {
+    fn from(request: v1::SubmitRequest) -> Self {
+        let v1::SubmitRequest { request_id, record, wait_for, admission, pinned_size, trusted_epoch } =
+            request;
+        Self {
+            items: vec![v1::StreamItem { request_id, record }],
+            wait_for,
+            admission,
+            pinned_size,
+            trusted_epoch,
+        }
+    }
+}
 
-    fn try_from(request: v1::SubmitRequest) -> Result<Self, RequestError> {
-        let record = request.record.ok_or_else(|| FieldError::missing("record"))?;
-        let record = NewRecord::try_from(record).map_err(|error| error.within("record"))?;
-        Self::checked(&request.request_id, vec![record], request.wait_for, &request.admission)
+impl TryFrom<v1::SubmitEachRequest> for SeparateSubmissions {
+    type Error = FieldError;
+
+    fn try_from(request: v1::SubmitEachRequest) -> Result<Self, FieldError> {
+        check_count("items", request.items.len(), EACH_ITEMS_MAX)?;
+        let items = Vec::from_iter(request.items.into_iter().map(StreamItem::try_from));
+
+        let is_signed = !request.admission.is_empty();
+        if is_signed && let Some(Err(malformed)) = items.iter().find(|item| item.is_err()) {
+            return Err(malformed.clone());
+        }
+
+        let admission = check_items(items.iter().flatten(), &request.admission)?;
+        let wait_for = Level::from_wire("wait_for", request.wait_for)?.unwrap_or_default();
+        Ok(Self { items, wait_for, admission })
     }
 }
 
@@ -126,24 +161,15 @@ impl TryFrom<v1::SubmitBatchRequest> for Submission {
 
     /// Reports every malformed record, not only the first.
     fn try_from(request: v1::SubmitBatchRequest) -> Result<Self, RequestError> {
-        check_count("records", request.records.len())?;
+        check_count("records", request.records.len(), BATCH_RECORDS_MAX)?;
         let records = all("records", request.records, NewRecord::try_from)?;
-        Self::checked(&request.request_id, records, request.wait_for, &request.admission)
-    }
-}
 
-impl Submission {
-    fn checked(
-        id: &[u8],
-        records: Vec<NewRecord>,
-        wait_for: i32,
-        signed: &[u8],
-    ) -> Result<Self, RequestError> {
-        let request_id = request_id("request_id", id)?;
-        let wait_for = Level::from_wire("wait_for", wait_for)?.unwrap_or_default();
+        let request_id = request_id("request_id", &request.request_id)?;
+        let wait_for = Level::from_wire("wait_for", request.wait_for)?.unwrap_or_default();
         check_size("records", SUBMISSION_OVERHEAD + records.iter().map(weight).sum::<usize>())?;
+
         let count = u32::try_from(records.len()).expect("at most 2,048 records were let in");
-        let admission = admission(signed, &[admission::Submission { request_id, count }])?;
+        let admission = admission(&request.admission, &[admission::Submission { request_id, count }])?;
         Ok(Self { request_id, records, wait_for, admission })
     }
 }
@@ -180,13 +206,9 @@ impl TryFrom<v1::SubmitStreamRequest> for StreamMessage {
 
     /// Reports every malformed item, not only the first.
     fn try_from(message: v1::SubmitStreamRequest) -> Result<Self, RequestError> {
-        check_count("items", message.items.len())?;
+        check_count("items", message.items.len(), BATCH_RECORDS_MAX)?;
         let items = all("items", message.items, StreamItem::try_from)?;
-        let weights = items.iter().map(|item| SUBMISSION_OVERHEAD + weight(&item.record));
-        check_size("items", weights.sum())?;
-        let submissions =
-            items.iter().map(|item| admission::Submission { request_id: item.request_id, count: 1 });
-        let admission = admission(&message.admission, &submissions.collect::<Vec<_>>())?;
+        let admission = check_items(items.iter(), &message.admission)?;
         let wait_for = Level::from_wire("wait_for", message.wait_for)?;
         Ok(Self { position: message.position, items, wait_for, admission })
     }
@@ -210,11 +232,22 @@ fn all<W, T>(
     RequestError::of(errors).map_or(Ok(converted), Err)
 }
 
-fn check_count(field: &str, found: usize) -> Result<(), FieldError> {
+/// Checks that some items fit one entry, and decodes their admission, if any.
+fn check_items<'a>(
+    items: impl Iterator<Item = &'a StreamItem> + Clone,
+    signed: &[u8],
+) -> Result<Option<Admission>, FieldError> {
+    check_size("items", items.clone().map(|item| SUBMISSION_OVERHEAD + weight(&item.record)).sum())?;
+
+    let submissions = items.map(|item| admission::Submission { request_id: item.request_id, count: 1 });
+    admission(signed, &Vec::from_iter(submissions))
+}
+
+fn check_count(field: &str, found: usize, limit: usize) -> Result<(), FieldError> {
     match found {
         0 => Err(FieldError::missing(field)),
-        1..=BATCH_RECORDS_MAX => Ok(()),
-        _ => Err(too_large(field, "records", found, BATCH_RECORDS_MAX)),
+        _ if found > limit => Err(too_large(field, "records", found, limit)),
+        _ => Ok(()),
     }
 }
 
@@ -294,20 +327,22 @@ mod tests {
             wait_for,
             ..v1::SubmitRequest::default()
         };
+        let single = |request: v1::SubmitRequest| -> Result<_, RequestError> {
+            let mut each = SeparateSubmissions::try_from(v1::SubmitEachRequest::from(request))?;
+            Ok((each.items.remove(0)?, each.wait_for))
+        };
+
         let cases = [(0, Level::Committed), (1, Level::Committed), (2, Level::Cosigned)];
         for (wire, wait_for) in cases {
-            let submission = Submission::try_from(request(wire)).expect("it is in order");
-            assert_eq!(submission.wait_for, wait_for);
-            assert_eq!(submission.request_id, id(1));
-            let back = v1::NewRecord::from(submission.records[0].clone());
-            assert_eq!(back, record(3));
+            let (item, level) = single(request(wire)).expect("it is in order");
+            assert_eq!((item.request_id, level), (id(1), wait_for));
+            assert_eq!(v1::NewRecord::from(item.record), record(3));
         }
-        assert_eq!(faults(Submission::try_from(request(3))), [(Reason::InvalidRequest, "wait_for".into())]);
+        assert_eq!(faults(single(request(3))), [(Reason::InvalidRequest, "wait_for".into())]);
         let nothing = v1::SubmitRequest { record: None, ..request(0) };
-        assert_eq!(faults(Submission::try_from(nothing)), [(Reason::InvalidRequest, "record".into())]);
+        assert_eq!(faults(single(nothing)), [(Reason::InvalidRequest, "record".into())]);
         let anonymous = v1::SubmitRequest { request_id: Bytes::new(), ..request(0) };
-        let required = [(Reason::RequestIdRequired, "request_id".into())];
-        assert_eq!(faults(Submission::try_from(anonymous)), required);
+        assert_eq!(faults(single(anonymous)), [(Reason::RequestIdRequired, "request_id".into())]);
     }
 
     #[test]

@@ -64,6 +64,7 @@ fn the_services_have_the_methods_that_a_server_implements() {
         "muniment.v1.LedgerService/Query",
         "muniment.v1.LedgerService/Submit",
         "muniment.v1.LedgerService/SubmitBatch",
+        "muniment.v1.LedgerService/SubmitEach",
         "muniment.v1.LedgerService/SubmitStream",
         "muniment.v1.LedgerService/WatchRecords",
     ];

@@ -3,6 +3,7 @@
 //! This is the only code that changes the state. It applies the rules' effects without further decisions.
 
 mod admission;
+mod allowed;
 mod commit;
 mod guard;
 mod snapshot;

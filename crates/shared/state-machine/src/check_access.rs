@@ -13,6 +13,7 @@ use crate::judge::Candidate;
 use crate::rules::{LicenceStatus, V1, V2, V3, licence_status, unstated_limits};
 use crate::state::Reading;
 use crate::state::period::Period;
+use crate::state::read_state::ReadState;
 
 /// What a check finds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,6 +31,12 @@ impl Checked {
     #[must_use]
     pub const fn objections(&self) -> Verdict {
         Verdict(self.verdict.0 | self.unstated.0)
+    }
+
+    /// Whether the use may go ahead. An unknown licence raises no flag, but is not valid.
+    pub(crate) fn is_allowed(&self) -> bool {
+        self.objections() == Verdict::NONE
+            && self.licence_status.is_none_or(|status| status == LicenceStatus::Valid)
     }
 }
 
@@ -73,16 +80,20 @@ pub fn check_access(
         is_small: false,
     };
 
-    let check = match rules {
-        RulesVersion::FIRST => V1::check_use,
-        RulesVersion::MEMBERSHIP => V2::check_use,
-        _ => V3::check_use,
-    };
-    let verdict = check(state, &candidate)?;
+    Ok(check(state, &candidate)?)
+}
 
-    let licence_status = match body {
-        Body::LicenceUsed(used) => Some(licence_status(state, &candidate, used, verdict)),
+/// Checks a record as if it were the first report of its exchange.
+pub(crate) fn check(state: &impl ReadState, candidate: &Candidate<'_>) -> Result<Checked, Rejection> {
+    let verdict = match state.rules() {
+        RulesVersion::FIRST => V1::check_use(state, candidate),
+        RulesVersion::MEMBERSHIP => V2::check_use(state, candidate),
+        _ => V3::check_use(state, candidate),
+    }?;
+
+    let licence_status = match candidate.body {
+        Body::LicenceUsed(used) => Some(licence_status(state, candidate, used, verdict)),
         _ => None,
     };
-    Ok(Checked { verdict, unstated: unstated_limits(state, &candidate), licence_status })
+    Ok(Checked { verdict, unstated: unstated_limits(state, candidate), licence_status })
 }

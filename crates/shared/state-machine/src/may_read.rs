@@ -26,7 +26,9 @@ use crate::state::entities::{
     Application, Authorisation, Bureau, CatalogueEntry, Dispute, Licence, Objection,
 };
 use crate::state::licence_terms::LicenceTerms;
+use crate::state::names::Names;
 use crate::state::object::{Case, Entity, Hold};
+use crate::state::read_state::ReadState;
 
 /// A correction can correct a correction. Read rights pass along this many records, which bounds a read's
 /// cost.
@@ -206,8 +208,22 @@ pub fn may_read_authorisation(
     caller: BureauNumber,
     state: &Reading<'_>,
 ) -> bool {
-    let Some(bureau) = state.get::<Bureau>(&caller) else { return false };
-    is_overseer(bureau) || Reader::of_state(caller, state).is_party_of(authorisation)
+    may_read_grant(authorisation, caller, state)
+}
+
+/// The same, also while an entry is applied.
+pub(crate) fn may_read_grant(grant: &Authorisation, caller: BureauNumber, state: &impl ReadState) -> bool {
+    let Some(bureau) = state.object::<Bureau>(&caller) else { return false };
+    is_overseer(bureau) || is_party_of_grant(grant, caller, state.names())
+}
+
+/// Whoever recorded a grant or its application is a party only until that name gets an owner.
+fn is_party_of_grant(grant: &Authorisation, caller: BureauNumber, names: &Names) -> bool {
+    let acts_for = |name: &str, recorded_by| names.owner(name).or(recorded_by) == Some(caller);
+
+    acts_for(&grant.grantor, Some(grant.submitter))
+        || acts_for(&grant.grantee, grant.applicant)
+        || grant.versions.iter().any(|version| acts_for(&version.processor, None))
 }
 
 /// Whether a record reports a use of the caller's data or licence: the caller owns the provider or issuer that it first
@@ -421,17 +437,9 @@ impl<'a> Reader<'a> {
         self.owns_any(&[&terms.grantor, &terms.grantee, &terms.processor])
     }
 
-    fn is_party_of(&self, authorisation: &Authorisation) -> bool {
-        let open = Self { is_confidential: false, ..*self };
-        self.owns_any(&[&authorisation.grantor, &authorisation.grantee])
-            || authorisation.versions.iter().any(|version| self.owns(&version.processor))
-            || open.recorded_for(&authorisation.grantor, authorisation.submitter)
-            || authorisation.applicant.is_some_and(|bureau| open.recorded_for(&authorisation.grantee, bureau))
-    }
-
     /// Whether the caller is a party of the authorisation at a leaf.
     fn is_party_of_leaf(&self, leaf: Option<&v1::Leaf>) -> bool {
-        self.cited(leaf).is_some_and(|authorisation| self.is_party_of(authorisation))
+        self.cited(leaf).is_some_and(|grant| is_party_of_grant(grant, self.caller, self.state.names()))
     }
 
     /// An application's parties are the applicant and the providers of its data sets, who decide on it.

@@ -16,7 +16,7 @@ use crate::commands::sharing::{Lines, Starting, Writing, open};
 use crate::exit::Exit;
 
 /// The actor of a report without `--system`. Every fact must name one.
-const DEFAULT_SYSTEM: &str = "system:command-line";
+pub(super) const DEFAULT_SYSTEM: &str = "system:command-line";
 
 #[derive(Debug, Args)]
 pub(crate) struct RecordArguments {

@@ -1,5 +1,7 @@
 //! `muniment licence check`: whether a licence is valid, and the record of its use.
 
+pub(super) mod permit;
+
 use std::path::PathBuf;
 
 use anyhow::bail;
@@ -151,7 +153,7 @@ pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::
         bail!(UsageError("a stale check cannot be recorded: omit --stale or --record".to_owned()));
     }
 
-    let checked = Box::pin(check(client, arguments)).await?;
+    let (checked, _) = Box::pin(check(client, arguments)).await?;
     let mut lines = lines(&checked);
 
     let Some(record) = checked.check.record.clone().filter(|_| arguments.record) else {
@@ -181,14 +183,17 @@ pub(super) async fn run(client: &Client, arguments: &CheckArguments) -> anyhow::
     }
 }
 
-async fn check(client: &Client, arguments: &CheckArguments) -> anyhow::Result<Checked> {
+/// The result, and the party that relies on the licence.
+async fn check(client: &Client, arguments: &CheckArguments) -> anyhow::Result<(Checked, String)> {
     let sharing = open(client, false).await?;
     let typed = sought_issuer(&sharing, &arguments.issuer)?;
     let issuers: Vec<String> = of_one_owner(&typed, &sharing.parties).cloned().collect();
     let numbers = arguments.licence.searched(false);
     let relying = arguments.relying(client, &sharing.bureaus, &sharing.parties)?;
 
-    Ok(sharing.check_licence(&issuers, &numbers, |named| arguments.planned(named, &relying)).await?)
+    let checked =
+        sharing.check_licence(&issuers, &numbers, |named| arguments.planned(named, &relying)).await?;
+    Ok((checked, relying))
 }
 
 const fn exit(state: State) -> Exit {

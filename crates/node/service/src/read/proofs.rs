@@ -72,7 +72,7 @@ pub(crate) fn consistency(service: &Service, pinned_size: u64, to: &Checkpoint) 
 }
 
 /// Builds the receipt of a leaf that a cosigned checkpoint covers, with the handovers after `trusted_epoch`.
-pub(crate) async fn make_receipt(
+async fn make_receipt(
     service: &Service,
     leaf: LeafIndex,
     trusted_epoch: u64,

@@ -10,7 +10,9 @@ const FREE_EXCHANGE: &[u8; 4] = b"sole";
 /// Byte 6 of an ID with [`Condition::UnchangedSince`]. It makes the ID a UUIDv8. A build that does not know the
 /// condition accepts only a UUIDv7, and so cannot ignore it.
 const UNCHANGED_SINCE: u8 = 0x81;
-/// Where such an ID has the tree size. 30 random bits remain.
+/// The same for [`Condition::Allowed`].
+const ALLOWED: u8 = 0x82;
+/// Where an ID with [`Condition::UnchangedSince`] has the tree size. 30 random bits remain.
 const SIZE_BYTES: std::ops::Range<usize> = 9..14;
 const SIZE_MAX: u64 = (1 << 40) - 1;
 
@@ -21,6 +23,8 @@ pub enum Condition {
     FreeExchange,
     /// No record beyond this tree size has changed what the record decides about.
     UnchangedSince(TreeSize),
+    /// A check allows the access or the licence's use, at its claimed time and at the time of its acceptance.
+    Allowed,
 }
 
 impl Condition {
@@ -29,7 +33,7 @@ impl Condition {
     pub const fn first_rules(self) -> RulesVersion {
         match self {
             Self::FreeExchange => RulesVersion::LICENCE_TERMS,
-            Self::UnchangedSince(_) => RulesVersion::CONDITIONS,
+            Self::UnchangedSince(_) | Self::Allowed => RulesVersion::CONDITIONS,
         }
     }
 }
@@ -40,6 +44,7 @@ impl RequestId {
     pub fn with_condition(mut self, condition: Condition) -> Self {
         match condition {
             Condition::FreeExchange => self.0[12..].copy_from_slice(FREE_EXCHANGE),
+            Condition::Allowed => self.0[6] = ALLOWED,
             Condition::UnchangedSince(size) => {
                 self.0[6] = UNCHANGED_SINCE;
                 self.0[SIZE_BYTES].copy_from_slice(&size.0.min(SIZE_MAX).to_be_bytes()[3..]);
@@ -58,15 +63,18 @@ impl RequestId {
             size[3..].copy_from_slice(&self.0[SIZE_BYTES]);
             return Some(Condition::UnchangedSince(TreeSize(u64::from_be_bytes(size))));
         }
+        if self.0[6] == ALLOWED && has_uuid_variant {
+            return Some(Condition::Allowed);
+        }
         self.0.ends_with(FREE_EXCHANGE).then_some(Condition::FreeExchange)
     }
 
     /// Whether a ledger accepts an ID of this form under these rules.
     #[must_use]
     pub fn is_valid_under(&self, rules: RulesVersion) -> bool {
-        let states_size = matches!(self.condition(), Some(Condition::UnchangedSince(_)));
+        let is_uuid_v8 = matches!(self.condition(), Some(Condition::UnchangedSince(_) | Condition::Allowed));
 
-        self.is_uuid_v7() || states_size && rules >= RulesVersion::CONDITIONS
+        self.is_uuid_v7() || is_uuid_v8 && rules >= RulesVersion::CONDITIONS
     }
 }
 
@@ -95,7 +103,12 @@ mod tests {
         let since = |size| Condition::UnchangedSince(TreeSize(size));
         assert_eq!(plain().condition(), None);
 
-        for condition in [Condition::FreeExchange, since(0), since(u32::from_be_bytes(*b"sole").into())] {
+        for condition in [
+            Condition::FreeExchange,
+            Condition::Allowed,
+            since(0),
+            since(u32::from_be_bytes(*b"sole").into()),
+        ] {
             assert_eq!(plain().with_condition(condition).condition(), Some(condition));
         }
         assert_eq!(plain().with_condition(since(u64::MAX)).condition(), Some(since(SIZE_MAX)));

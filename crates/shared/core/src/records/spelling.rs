@@ -18,7 +18,9 @@ pub fn text(raw: &str) -> Cow<'_, str> {
     normalise(trim(raw))
 }
 
-fn trim(raw: &str) -> &str {
+/// A value without the white space and the invisible marks around it.
+#[must_use]
+pub fn trim(raw: &str) -> &str {
     raw.trim_matches(|character: char| {
         character.is_whitespace() || matches!(character, '\u{200b}' | '\u{feff}')
     })

@@ -10,9 +10,9 @@ use muniment_core::{
     BureauNumber, Condition, Flag, Kind, Nature, Reason, RequestId, RulesVersion, UnixMillis, Verdict, record,
 };
 
-use super::BatchRun;
 use super::commit::Admitted;
 use super::guard::Guard;
+use super::{BatchRun, allowed};
 use crate::applied::{AdmissionOutcome, Alarm, Outcome, Rejection};
 use crate::judge::{Accepted, Candidate, Effects};
 use crate::rules::{is_copy, is_imported};
@@ -315,6 +315,10 @@ impl BatchRun<'_> {
                 Accepted { verdict: Verdict::NONE.with(Flag::X01), effects: Effects::none() }
             }
         };
+
+        if source.condition == Some(Condition::Allowed) && accepted.verdict.has(Flag::S04) {
+            return Outcome::Rejected(allowed::repeated(&candidate));
+        }
 
         let verdict = Verdict(accepted.verdict.0 | flags.0);
         let reused_request_id = flags.has(Flag::I01);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use muniment_core::{Condition, LeafIndex, Reason, RequestId, TreeSize};
 
+use super::allowed::check_allowed;
 use crate::applied::{Outcome, Rejection};
 use crate::judge::Candidate;
 use crate::rules::{is_exchange_taken, last_change};
@@ -32,6 +33,7 @@ impl Guard {
             Condition::FreeExchange => {
                 is_exchange_taken(state, candidate).then_some(Outcome::Duplicate { leaf: None })
             }
+            Condition::Allowed => check_allowed(state, candidate).err().map(Outcome::Rejected),
             Condition::UnchangedSince(size) => {
                 let detail = self.why_changed(state, candidate, size)?;
                 Some(Outcome::Rejected(Rejection::new(

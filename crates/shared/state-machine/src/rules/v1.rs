@@ -19,8 +19,8 @@ use muniment_core::{Flag, Nature, Reason, RulesVersion, Verdict};
 use super::v5;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
-use crate::state::read_state::ReadState as _;
-use crate::state::{LedgerState, Reading};
+use crate::state::LedgerState;
+use crate::state::read_state::ReadState;
 
 /// Rules version 1.
 #[derive(Clone, Copy, Debug)]
@@ -48,7 +48,7 @@ impl Rules for V1 {
 impl V1 {
     /// The flags of a fact that follow from its times and from the authorisation that it cites: the same code
     /// as in [`Rules::judge`], on a view.
-    pub(crate) fn check_use(state: &Reading<'_>, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+    pub(crate) fn check_use(state: &impl ReadState, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
         let times = time::judge(candidate)?;
         Ok(Verdict(times.0 | usage::judge(state, candidate).0))
     }

@@ -17,9 +17,9 @@ use super::v1::{V1, proposal, time};
 use super::v5;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Rules};
+use crate::state::LedgerState;
 use crate::state::history::{HistoryStart, Withdrawal};
 use crate::state::read_state::ReadState;
-use crate::state::{LedgerState, Reading};
 
 /// Rules version 2.
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ impl V2 {
     }
 
     /// As [`V1::check_use`], with this version's flags.
-    pub(crate) fn check_use(state: &Reading<'_>, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+    pub(crate) fn check_use(state: &impl ReadState, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
         let first = Accepted { verdict: V1::check_use(state, candidate)?, effects: Effects::none() };
         Ok(extend(state, candidate, first)?.verdict)
     }

@@ -16,9 +16,8 @@ use super::v1::{governance, proposal, time};
 use super::v2::V2;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Judgement, Rules};
-#[cfg(doc)]
+use crate::state::LedgerState;
 use crate::state::read_state::ReadState;
-use crate::state::{LedgerState, Reading};
 
 /// Rules version 3.
 #[derive(Clone, Debug)]
@@ -32,7 +31,7 @@ impl V3 {
     }
 
     /// As [`V2::check_use`], with this version's flags.
-    pub(crate) fn check_use(state: &Reading<'_>, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
+    pub(crate) fn check_use(state: &impl ReadState, candidate: &Candidate<'_>) -> Result<Verdict, Rejection> {
         Ok(without_file_order(candidate, V2::check_use(state, candidate)?))
     }
 }

@@ -16,10 +16,11 @@ use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Verdict, v1};
 
 use super::Rechecked;
-use super::v4::edit::Target;
+use super::v4::edit::{Edit, Target};
 use super::v5::V5;
 use crate::judge::{Accepted, Candidate, Effects, Judgement, Original, Rules};
 use crate::state::LedgerState;
+use crate::state::counted::{CountedReport, UncountedReport};
 
 /// The flags of misuse, A01 to A11.
 const MISUSE: Verdict = Rechecked::FLAGS.with(Flag::A09).with(Flag::A10);
@@ -40,7 +41,8 @@ impl V6 {
 
         match candidate.body {
             Body::Corrected(body) => {
-                _ = late_citation::correct(state, candidate, body, &mut accepted.effects)
+                _ = late_citation::correct(state, candidate, body, &mut accepted.effects);
+                _ = link(state, candidate, body, &mut accepted.effects);
             }
             _ => late_citation::keep(state, candidate, &mut accepted),
         }
@@ -75,6 +77,23 @@ impl Rules for V6 {
 
         self.judge_once(state, candidate)
     }
+}
+
+/// Lets any correction of a kept report be corrected in turn.
+fn link(
+    state: &LedgerState,
+    candidate: &Candidate<'_>,
+    corrected: &v1::Corrected,
+    effects: &mut Effects,
+) -> Option<()> {
+    let target = Target::of(state, candidate.submitter, corrected)?;
+    let key = (candidate.submitter, target.leaf);
+
+    let uncounted = || state.get::<UncountedReport>(&key).map(|kept| &kept.report);
+    let report = state.get::<CountedReport>(&key).or_else(uncounted)?;
+
+    Edit::new(corrected, target, report).link(candidate, effects);
+    Some(())
 }
 
 /// A report of misuse must be recognised whenever it is repeated. So must one that a correction may bring under a quota.

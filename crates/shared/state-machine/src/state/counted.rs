@@ -97,7 +97,7 @@ layout! {
     pub struct CountedLink {
         /// The report's leaf.
         pub report: LeafIndex,
-        /// Whether the record is a correction of the report's rows, and not its retry.
+        /// Whether the record is a correction of the report, and not its retry.
         pub is_correction: bool,
     }
 }
@@ -144,6 +144,14 @@ layout! {
 impl SmallAccesses {
     pub(crate) fn first_of(&self, submitter: BureauNumber) -> Option<LeafIndex> {
         self.first.iter().find(|(bureau, _)| *bureau == submitter).map(|(_, leaf)| *leaf)
+    }
+}
+
+layout! {
+    /// From rules version 6, the field that a linked correction sets, unless that is the rows.
+    pub struct CorrectedField {
+        /// Its path within the report's body.
+        pub field: String,
     }
 }
 

@@ -5,8 +5,8 @@ use muniment_core::{BureauNumber, LeafIndex, NodeId, UnixMillis};
 
 use super::changes::Changes;
 use super::counted::{
-    CorrectedExchange, CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows, FirstReport,
-    QuotaRows, SmallAccesses, UncountedReport,
+    CorrectedExchange, CorrectedField, CountedLink, CountedReport, CountedSide, CountingStart, ExchangeRows,
+    FirstReport, QuotaRows, SmallAccesses, UncountedReport,
 };
 use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
@@ -204,6 +204,8 @@ entities! {
     0x28 stored SmallAccesses(SmallAccesses): LeafIndex,
     /// By submitter and leaf of the report.
     0x29 stored CorrectedExchange(CorrectedExchange): (BureauNumber, LeafIndex),
+    /// By submitter and leaf of the correction.
+    0x2a stored CorrectedField(CorrectedField): (BureauNumber, LeafIndex),
 }
 
 /// Declares a type of object over a shared layout.
@@ -474,6 +476,7 @@ mod tests {
         check(&BureauSide { submitter: BureauNumber(1), leaf: LeafIndex(2), content: [3; 16], small });
         check(&SmallAccesses { has_delivery: true, first: vec![(BureauNumber(1), LeafIndex(2))] });
         check(&CorrectedExchange { exchange: text("a") });
+        check(&CorrectedField { field: text("a") });
         let side = CountedSide { grant: LeafIndex(1), is_consumer: true, exchange: [2; 16] };
         let report = CountedReport { side, is_delivery: false, rows: 4, is_moved: true, is_served: true };
         check(&report);

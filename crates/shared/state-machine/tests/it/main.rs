@@ -6,6 +6,7 @@
     reason = "tests: their helpers unwrap and assert as they do"
 )]
 
+mod allowed;
 mod conditions;
 mod decisions;
 mod deduplication;

@@ -530,3 +530,56 @@ fn from_version_6_a_correction_to_no_rows_leaves_one_for_the_exchange() {
         assert_eq!(quota.used(), [2 * left, 0], "version {rules}");
     }
 }
+
+#[test]
+fn a_wild_number_of_rows_and_its_correction_leave_the_other_rows_counted() {
+    for (rules, used) in [(5, 3), (6, 93)] {
+        let mut quota = Quota::new(rules, 100, "");
+        quota.add(BOZHOU, quota.access(Side::Consumer, "a", 90));
+        let (wild, flags) = quota.add(BOZHOU, quota.access(Side::Consumer, "b", u64::MAX));
+        assert_eq!(flags, "A09");
+
+        for rows in ["4", &u64::MAX.to_string(), "3"] {
+            quota.correct(BOZHOU, wild, "rows", rows);
+        }
+        assert_eq!(quota.used(), [0, used], "rules {rules}");
+    }
+}
+
+#[test]
+fn a_counter_that_has_overflowed_stays_full() {
+    let mut quota = Quota::new(6, 100, "");
+    let wild = |at| quota.scene.record(BOZHOU, quota.access(Side::Consumer, &format!("w{at}"), u64::MAX));
+    let records = Vec::from_iter((0..4_096).map(wild));
+    records.chunks(1_024).for_each(|chunk| drop(quota.scene.submit(BOZHOU, chunk)));
+
+    let (last, _) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 90));
+    quota.correct(BOZHOU, last, "rows", "1");
+    assert_eq!(quota.used(), [0, u64::MAX]);
+}
+
+#[test]
+fn the_counter_reads_corrections_and_their_corrections_as_a_reader_does() {
+    // The access is small under the second quota.
+    for quota_rows in [100, 1 << 30] {
+        let mut quota = Quota::new(6, quota_rows, "");
+        let (report, _) = quota.add(BOZHOU, quota.access(Side::Consumer, "a", 90));
+        let grant = quota.grant.to_string();
+
+        for (field, away, back) in [("outcome", "failed", "\u{17f}ucceeded"), ("authorisation", "", &grant)] {
+            let correction = quota.correct(BOZHOU, report, field, away);
+            assert_eq!(quota.used(), [0, 0], "{field}");
+
+            quota.restart();
+            quota.correct(BOZHOU, correction, "value", back);
+            assert_eq!(quota.used(), [0, 90], "{field}");
+        }
+
+        let unrelated = quota.correct(BOZHOU, report, "matter", "1");
+        quota.correct(BOZHOU, unrelated, "value", "2");
+        assert_eq!(quota.used(), [0, 90]);
+
+        quota.correct(BOZHOU, unrelated, "rows", "\u{3000}+80");
+        assert_eq!(quota.used(), [0, 80]);
+    }
+}

@@ -64,7 +64,7 @@ impl<'a> Transfer<'a> {
         candidate: &Candidate<'_>,
     ) -> u64 {
         if known.is_under_quota(candidate.occurred.from) {
-            state.rules().counted_rows(self.rows)
+            v4::quota::counted_rows(state.rules(), self.rows)
         } else {
             self.rows
         }

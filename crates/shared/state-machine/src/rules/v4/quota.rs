@@ -13,6 +13,18 @@ use crate::state::exchanges::SmallAccess;
 use crate::state::history::RowsUsed;
 use crate::state::read_state::ReadState;
 
+/// From version 6, the most rows that one report takes. So a wild value leaves the counter room, and can be corrected.
+const REPORT_ROWS_MAX: u64 = 1 << 52;
+
+/// The rows that a served report takes from a quota.
+pub(in crate::rules) fn counted_rows(rules: RulesVersion, stated: u64) -> u64 {
+    capped(rules, rules.counted_rows(stated))
+}
+
+pub(super) fn capped(rules: RulesVersion, rows: u64) -> u64 {
+    if rules >= RulesVersion::SMALL_ACCESSES { rows.min(REPORT_ROWS_MAX) } else { rows }
+}
+
 /// The side's total rows, with this report's. `None` if it adds none: it got no data, its exchange has been
 /// counted, or it happened before the quota or before this version.
 pub(in crate::rules) fn count(
@@ -36,7 +48,7 @@ pub(in crate::rules) fn count(
 
     if !has_quota || predates_counting(state, known, candidate) {
         if is_counted {
-            effects.put(&grant, adjusted(summed(), is_consumer, [0, added]).0);
+            effects.put(&grant, adjusted(state, summed(), is_consumer, [0, added]).0);
         }
         return None;
     }
@@ -63,14 +75,14 @@ pub(in crate::rules) fn count(
         effects.put(&(submitter, candidate.leaf), report);
     }
 
-    let (used, mut total) = adjusted(counted(state, grant), is_consumer, [0, added]);
+    let (used, mut total) = adjusted(state, counted(state, grant), is_consumer, [0, added]);
     if is_counted {
         effects.put(&grant, QuotaRows { used });
     }
 
     // An upgrade must not reopen a spent quota at the gateways. Unlike a flag, a refusal can be undone.
     if is_prediction {
-        (_, total) = adjusted(summed(), is_consumer, [0, total]);
+        (_, total) = adjusted(state, summed(), is_consumer, [0, total]);
     }
     (added > 0).then_some(total)
 }
@@ -154,10 +166,13 @@ pub(super) fn correct(
         return None;
     }
 
-    effects.put(&grant, QuotaRows { used: adjusted(counted(state, grant), is_consumer, rows).0 });
+    effects.put(&grant, QuotaRows { used: adjusted(state, counted(state, grant), is_consumer, rows).0 });
     effects.objects.extend(exchanges.objects);
     effects.put(&(submitter, target.leaf), changed);
-    edit.link(candidate, effects);
+    // Version 6 links every correction of a kept report.
+    if state.rules() < RulesVersion::SMALL_ACCESSES {
+        edit.link(candidate, effects);
+    }
     Some(())
 }
 
@@ -173,7 +188,7 @@ pub(in crate::rules) fn count_corrected(
     let report = with_least_rows(state, submitter, &uncounted, report);
 
     let rows = change(state, submitter, &report, 0, effects);
-    effects.put(&grant, QuotaRows { used: adjusted(counted(state, grant), is_consumer, rows).0 });
+    effects.put(&grant, QuotaRows { used: adjusted(state, counted(state, grant), is_consumer, rows).0 });
     effects.put(&(submitter, leaf), report);
 }
 
@@ -223,13 +238,16 @@ fn counted(state: &impl ReadState, grant: LeafIndex) -> RowsUsed {
 }
 
 /// The counters after one side has lost and gained rows, and that side's total.
-pub(in crate::rules) const fn adjusted(
+pub(in crate::rules) fn adjusted(
+    state: &impl ReadState,
     mut used: RowsUsed,
     is_consumer: bool,
     [lost, gained]: [u64; 2],
 ) -> (RowsUsed, u64) {
     let side = if is_consumer { &mut used.by_consumer } else { &mut used.by_provider };
-    let total = side.saturating_sub(lost).saturating_add(gained);
+    // A counter that has overflowed does not know what remains after a loss, so it stays full.
+    let stays_full = *side == u64::MAX && state.rules() >= RulesVersion::SMALL_ACCESSES;
+    let total = if stays_full { u64::MAX } else { side.saturating_sub(lost).saturating_add(gained) };
     *side = total;
     (used, total)
 }

@@ -11,7 +11,7 @@ use crate::judge::{Accepted, Candidate, Effects};
 use crate::rules::Rechecked;
 use crate::rules::v2::transfer::{Transfer, is_onward};
 use crate::rules::v4::edit::{Edit, Target};
-use crate::rules::v4::quota::{count_corrected, is_served, uses_side};
+use crate::rules::v4::quota::{count_corrected, counted_rows, is_served, uses_side};
 use crate::state::LedgerState;
 use crate::state::counted::{CountedReport, CountedSide, UncountedReport};
 use crate::state::entities::Authorisation;
@@ -47,7 +47,7 @@ pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mu
     let report = CountedReport {
         side: CountedSide::new(state.suite(), cited.unwrap_or(LeafIndex(0)), is_consumer, transfer.exchange),
         is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
-        rows: state.rules().counted_rows(transfer.rows),
+        rows: counted_rows(state.rules(), transfer.rows),
         is_moved: cited.is_none(),
         is_served: is_served(candidate.body),
     };
@@ -84,7 +84,6 @@ pub(super) fn correct(
         let changed = edited(state, kept, &edit)?;
 
         effects.put(&key, changed.clone());
-        edit.link(candidate, effects);
         changed
     };
 
@@ -106,13 +105,11 @@ fn edited(state: &LedgerState, kept: &UncountedReport, edit: &Edit<'_>) -> Optio
     match edit.field {
         "occurred_at" | "occurred_at.from_ms" => changed.began = spelling::time(edit.value)?,
         "provider" => edit.value.clone_into(&mut changed.provider),
-        "side" if !kept.report.is_delivery => {
-            match edit.value.to_ascii_uppercase().trim_start_matches("SIDE_") {
-                "PROVIDER" => changed.report.side.is_consumer = false,
-                "CONSUMER" => changed.report.side.is_consumer = true,
-                _ => return None,
-            }
-        }
+        "side" if !kept.report.is_delivery => match edit.variant("SIDE_").as_str() {
+            "PROVIDER" => changed.report.side.is_consumer = false,
+            "CONSUMER" => changed.report.side.is_consumer = true,
+            _ => return None,
+        },
         _ => match edit.cited() {
             Some(cited) => changed.report = citing(&kept.report, cited),
             None => changed.report = edit.applied(state.suite(), &kept.report)?,

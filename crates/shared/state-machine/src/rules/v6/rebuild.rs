@@ -10,7 +10,7 @@ use super::small::first_counted;
 use crate::judge::{Candidate, Effects, Original};
 use crate::rules::v2::transfer::Transfer;
 use crate::rules::v4::edit::{Edit, Target};
-use crate::rules::v4::quota::{adjusted, is_served};
+use crate::rules::v4::quota::{adjusted, counted_rows, is_served};
 use crate::rules::v4::repeats::is_repetition;
 use crate::side::{access_name, reported_side};
 use crate::state::LedgerState;
@@ -107,7 +107,7 @@ impl Rebuilt<'_> {
 
         let small = SmallAccess {
             grant: LeafIndex(cited.index),
-            rows: original.stub.rules.counted_rows(transfer.rows),
+            rows: counted_rows(original.stub.rules, transfer.rows),
             is_served: is_served(body),
         };
         let content = self.known.map(|known| known.content);
@@ -193,7 +193,7 @@ impl Rebuilt<'_> {
 
         if excess > 0 {
             let used = self.get::<QuotaRows>(&side.grant).cloned().unwrap_or_default().used;
-            let (used, _) = adjusted(used, side.is_consumer, [excess, 0]);
+            let (used, _) = adjusted(self.state, used, side.is_consumer, [excess, 0]);
             self.effects.put(&side.grant, QuotaRows { used });
         }
     }

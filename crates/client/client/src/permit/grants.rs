@@ -1,0 +1,85 @@
+//! Remembers which grant each sort of access cites. The ledger judges every citation, so an outdated one costs only time.
+
+use std::collections::BTreeMap;
+
+use muniment_core::LeafIndex;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Leaf, Record};
+use muniment_proto::header::Freshness;
+use parking_lot::Mutex;
+
+use crate::client::Client;
+use crate::error::Error;
+
+const REMEMBERED_MAX: usize = 1_024;
+
+/// What the choice of an access's grant depends on.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Search {
+    side: i32,
+    provider: String,
+    consumer: String,
+    data_set: String,
+    purpose: String,
+    items: Vec<String>,
+}
+
+impl Search {
+    /// `None` unless the record is an access without a citation.
+    pub(super) fn of(planned: &Record) -> Option<Self> {
+        let Some(Body::AccessExecuted(access)) = &planned.body else { return None };
+
+        access.authorisation.is_none().then(|| Self {
+            side: access.side,
+            provider: access.provider.clone(),
+            consumer: access.consumer.clone(),
+            data_set: access.data_set.clone(),
+            purpose: access.purpose.clone(),
+            items: access.items.clone(),
+        })
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Grants(Mutex<BTreeMap<Search, LeafIndex>>);
+
+impl Grants {
+    pub(super) fn get(&self, search: &Search) -> Option<LeafIndex> {
+        self.0.lock().get(search).copied()
+    }
+
+    fn set(&self, search: &Search, grant: Option<LeafIndex>) {
+        let mut grants = self.0.lock();
+        grants.remove(search);
+
+        if let Some(grant) = grant {
+            if grants.len() == REMEMBERED_MAX {
+                grants.clear();
+            }
+            grants.insert(search.clone(), grant);
+        }
+    }
+}
+
+impl Client {
+    /// The record with the citation that a search finds, and any closer grant that is unconfirmed.
+    pub(super) async fn cite(
+        &self,
+        planned: &Record,
+        search: Option<&Search>,
+    ) -> Result<(Record, Option<LeafIndex>), Error> {
+        let Some(search) = search else { return Ok((planned.clone(), None)) };
+
+        let found = self.find_authorisation(planned, Freshness::Linearizable).await?;
+        self.permits().grants.set(search, found.leaf);
+        Ok((citing(planned, found.leaf), found.unconfirmed))
+    }
+}
+
+pub(super) fn citing(planned: &Record, grant: Option<LeafIndex>) -> Record {
+    let mut record = planned.clone();
+    if let Some(Body::AccessExecuted(access)) = &mut record.body {
+        access.authorisation = grant.map(|grant| Leaf { index: grant.0 });
+    }
+    record
+}

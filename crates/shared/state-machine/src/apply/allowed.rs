@@ -1,0 +1,54 @@
+//! The condition that a check allows a record: no record, no data.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use muniment_core::terms::cited;
+use muniment_core::v1::record::Body;
+use muniment_core::{Reason, v1};
+
+use crate::applied::Rejection;
+use crate::check_access::check;
+use crate::judge::Candidate;
+use crate::may_read::may_read_grant;
+use crate::state::LedgerState;
+use crate::state::entities::Authorisation;
+use crate::state::period::Period;
+
+/// Refuses a record unless a check allows it, both at its claimed time and now.
+pub(super) fn check_allowed(state: &LedgerState, candidate: &Candidate<'_>) -> Result<(), Rejection> {
+    let refuse = |reason, detail: &str| Err(Rejection::new(reason, candidate.kind.row().name, detail));
+
+    if !matches!(candidate.body, Body::AccessExecuted(_) | Body::LicenceUsed(_)) {
+        return refuse(
+            Reason::InvalidRequest,
+            "cannot have the condition that it is allowed: submit it without",
+        );
+    }
+
+    // Otherwise anyone could learn a grant's terms from the outcomes.
+    let grant = cited(candidate.record).and_then(|leaf| state.get::<Authorisation>(&leaf));
+    if grant.is_some_and(|grant| !may_read_grant(grant, candidate.submitter, state)) {
+        return refuse(Reason::NotPermitted, "cites an authorisation to which its bureau is not a party");
+    }
+
+    let claimed = Candidate { side: None, ..candidate.clone() };
+    let now = Period::claimed(Some(&v1::Time::at(candidate.accepted_at)));
+    let accepted = Candidate { occurred: now, ..claimed.clone() };
+
+    // A rule that fails allows nothing, and must not stop every member.
+    let is_allowed = |candidate: &Candidate<'_>| {
+        let checked = catch_unwind(AssertUnwindSafe(|| check(state, candidate)));
+        matches!(checked, Ok(Ok(checked)) if checked.is_allowed())
+    };
+    if is_allowed(&claimed) && is_allowed(&accepted) {
+        Ok(())
+    } else {
+        refuse(Reason::ConditionFailed, "is not allowed: do not serve it; a check tells why")
+    }
+}
+
+/// The refusal of an allowed report that repeats an earlier one. Its rows would be served without being counted.
+pub(super) fn repeated(candidate: &Candidate<'_>) -> Rejection {
+    let detail = "repeats an earlier report: give each access its own exchange ID";
+    Rejection::new(Reason::ConditionFailed, candidate.kind.row().name, detail)
+}
