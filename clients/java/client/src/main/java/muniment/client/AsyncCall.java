@@ -3,10 +3,12 @@ package muniment.client;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
 
 /** A call on the client's executor. Cancelling its future interrupts it. */
 final class AsyncCall<T> extends FutureTask<T> {
   private final Session session;
+  private final Consumer<T> unclaimed;
   private final CompletableFuture<T> result = new CompletableFuture<>();
 
   private final PendingWrites.Write write =
@@ -21,8 +23,14 @@ final class AsyncCall<T> extends FutureTask<T> {
       };
 
   AsyncCall(Session session, Callable<T> call) {
+    this(session, call, _ -> {});
+  }
+
+  /** The last argument gets a result that came when the caller had already ended the future. */
+  AsyncCall(Session session, Callable<T> call, Consumer<T> unclaimed) {
     super(call);
     this.session = session;
+    this.unclaimed = unclaimed;
   }
 
   /** Starts a call for which closing the client waits. */
@@ -39,7 +47,8 @@ final class AsyncCall<T> extends FutureTask<T> {
   CompletableFuture<T> start() {
     result.whenComplete(
         (value, error) -> {
-          if (cancel(true)) {
+          // A call that has started stays pending until it ends, since it may leave a correction.
+          if (cancel(true) && write.thread == null) {
             session.pending().remove(write);
           }
         });
@@ -50,20 +59,24 @@ final class AsyncCall<T> extends FutureTask<T> {
   @Override
   public void run() {
     write.thread = Thread.currentThread();
-    super.run();
+    try {
+      super.run();
+    } finally {
+      session.pending().remove(write);
+    }
   }
 
   @Override
   protected void set(T value) {
     super.set(value);
-    result.complete(value);
-    session.pending().remove(write);
+    if (!result.complete(value)) {
+      unclaimed.accept(value);
+    }
   }
 
   @Override
   protected void setException(Throwable error) {
     super.setException(error);
     result.completeExceptionally(error);
-    session.pending().remove(write);
   }
 }

@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ClientCalls;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.EnumSet;
 import java.util.List;
@@ -153,7 +154,7 @@ final class Attempts {
    * first try gets less if another member can take over, because a member that is cut off waits for
    * a quorum as long as it may.
    */
-  Deadline tryDeadline(Member member) {
+  private long tryNanos(Member member) {
     long left = Deadlines.nanosLeft(deadline);
     long nanos = left / 2;
     if (untried.stream()
@@ -162,7 +163,18 @@ final class Attempts {
     } else if (isFirstTry) {
       nanos = Math.min(nanos, Math.max(left / 6, FIRST_TRY_MIN_NANOS));
     }
-    return deadline.minimum(Deadline.after(nanos, TimeUnit.NANOSECONDS));
+    return nanos;
+  }
+
+  Deadline tryDeadline(Member member) {
+    return deadline.minimum(Deadline.after(tryNanos(member), TimeUnit.NANOSECONDS));
+  }
+
+  /** Returns the time of a try that runs outside the caller's gRPC context, but ends with it. */
+  Duration tryTimeout(Member member) {
+    Deadline ofContext = Context.current().getDeadline();
+    Deadline limit = ofContext == null ? deadline : deadline.minimum(ofContext);
+    return Duration.ofNanos(Math.min(tryNanos(member), Deadlines.nanosLeft(limit)));
   }
 
   /** Returns whether a stream that is open at this member should move to another one. */
@@ -229,12 +241,12 @@ final class Attempts {
       return;
     }
 
-    mayHaveWritten = true;
     if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
       String lack = "the member lacks this call (" + e.getMessage() + ")";
       throw ConfigurationException.memberTooOld(call, connection.endpoint(), lack);
     }
 
+    mayHaveWritten = true;
     last = connection.unavailable(e);
     if (!LOST.contains(e.getStatus().getCode())) {
       throw last;
@@ -244,8 +256,7 @@ final class Attempts {
     }
   }
 
-  private static Optional<RefusedException> refusalOf(
-      Connection connection, StatusRuntimeException e) {
+  static Optional<RefusedException> refusalOf(Connection connection, StatusRuntimeException e) {
     try {
       return RefusedException.from(connection.endpoint(), StatusProto.fromThrowable(e));
     } catch (IllegalArgumentException broken) {

@@ -267,7 +267,8 @@ public final class ClientBuilder {
   /**
    * Sets gRPC interceptors, for example for tracing or metrics. They see each try of each call, and
    * the probes of avoided members. As on a gRPC channel, the last one runs first. They may run on a
-   * network thread, and must not block.
+   * network thread, and must not block. Concurrent single writes share a {@code SubmitEach} call,
+   * which has the context of the first of them.
    */
   public ClientBuilder interceptors(ClientInterceptor... interceptors) {
     this.interceptors = List.of(interceptors);
@@ -309,7 +310,18 @@ public final class ClientBuilder {
     PendingWrites pending = new PendingWrites(cluster, closeTimeout);
     return new MunimentClient(
         new Session(
-            epochs, cluster, pin, reads, receipts, writes, pending, async, taskDecorator, bureau),
+            epochs,
+            cluster,
+            pin,
+            reads,
+            receipts,
+            writes,
+            pending,
+            new RememberedGrants(),
+            new UnservedRecords(cluster, writes, pending),
+            async,
+            taskDecorator,
+            bureau),
         deadline);
   }
 

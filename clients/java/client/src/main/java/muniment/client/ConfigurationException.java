@@ -23,6 +23,6 @@ public final class ConfigurationException extends MunimentException {
   /** Returns the error for a member that lacks something which every supported release has. */
   static ConfigurationException memberTooOld(String call, String endpoint, String lack) {
     return new ConfigurationException(
-        call + " at " + endpoint + ": " + lack + ": upgrade the members to 0.5.0 or later first");
+        call + " at " + endpoint + ": " + lack + ": upgrade the members to 0.6.0 or later first");
   }
 }

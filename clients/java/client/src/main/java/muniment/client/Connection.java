@@ -8,6 +8,8 @@ import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,6 +31,7 @@ final class Connection {
   private final Channel calls;
   private final String ownDomain;
   private final Supplier<String> peerDomain;
+  private final Map<Combiner.Kind, Combiner> combiners = new ConcurrentHashMap<>();
 
   Connection(
       Member member,
@@ -58,6 +61,11 @@ final class Connection {
   /** Returns the channel behind the application's interceptors. */
   Channel calls() {
     return calls;
+  }
+
+  /** Returns the combiner of single writes of this kind, which the first of them creates. */
+  Combiner combiner(Combiner.Kind kind, Supplier<Combiner> create) {
+    return combiners.computeIfAbsent(kind, _ -> create.get());
   }
 
   /** Returns whether the server is a node of the client's own bureau. */

@@ -17,8 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import muniment.client.Condition.UnchangedSince;
 import muniment.client.records.LedgerRecord;
 import muniment.client.records.LicenceUsed;
+import muniment.v1.RecordOuterClass.Record;
 import muniment.verifier.FakeReceipt;
 import muniment.verifier.Receipt;
 import muniment.verifier.Verdict;
@@ -36,6 +38,10 @@ import muniment.verifier.Verdict;
  * <p>It refuses what {@link LedgerRecord#validate} refuses. It has none of the ledger's rules, and
  * does not recognise a repeated stream position. Leaves count from 0. Futures are complete when
  * they are returned. No verifier accepts its receipts.
+ *
+ * <p>It gives a {@link #permit} unless {@link #judgeWith} flags the record, or {@link
+ * #licenceStatusWith} does not call its licence valid. If a permit fails after its record was
+ * appended, the correction is appended before the call returns.
  *
  * <p>It is stricter than a ledger about {@link #submitIfUnchangedSince}: any later leaf fails the
  * condition, for any record.
@@ -106,7 +112,7 @@ public final class FakeClient implements LedgerClient {
     this.licenceStatus = Objects.requireNonNull(licenceStatus);
   }
 
-  /** Sets the grant's leaf for each later {@link #findAuthorisation}. By default, none is found. */
+  /** Sets the grant's leaf for each later search and permit. By default, none is found. */
   public synchronized void authorisationWith(Function<LedgerRecord, OptionalLong> authorisation) {
     this.authorisation = Objects.requireNonNull(authorisation);
   }
@@ -115,6 +121,18 @@ public final class FakeClient implements LedgerClient {
   public FakeClient withDeadline(Duration deadline) {
     MunimentClient.checkDeadline(deadline);
     return this;
+  }
+
+  @Override
+  public synchronized Permit permit(LedgerRecord planned, Confirmation confirmation) {
+    // No grant is remembered, so that authorisationWith takes effect at once.
+    PlannedPermit permit = new PlannedPermit(planned, new RememberedGrants());
+    return permit.obtain(new PermitLedger(Objects.requireNonNull(confirmation)));
+  }
+
+  @Override
+  public CompletableFuture<Permit> permitAsync(LedgerRecord planned, Confirmation confirmation) {
+    return completed(() -> permit(planned, confirmation));
   }
 
   @Override
@@ -140,11 +158,11 @@ public final class FakeClient implements LedgerClient {
 
   @Override
   public List<Submitted> submitBatchIfUnchangedSince(long treeSize, List<LedgerRecord> batch) {
-    return write(batch, Confirmation.RECEIPT, new Condition(treeSize));
+    return write(batch, Confirmation.RECEIPT, new UnchangedSince(treeSize));
   }
 
   private synchronized List<Submitted> write(
-      List<LedgerRecord> batch, Confirmation confirmation, Condition condition) {
+      List<LedgerRecord> batch, Confirmation confirmation, UnchangedSince condition) {
     checkOpen();
     batch.forEach(LedgerRecord::validate);
     Write write = new Write(List.copyOf(batch), Objects.requireNonNull(confirmation), condition);
@@ -280,6 +298,64 @@ public final class FakeClient implements LedgerClient {
     }
   }
 
+  /** The steps of a permit, on this fake. */
+  private final class PermitLedger implements PlannedPermit.Ledger {
+    private final Confirmation confirmation;
+
+    PermitLedger(Confirmation confirmation) {
+      this.confirmation = confirmation;
+    }
+
+    @Override
+    public FoundAuthorisation find(LedgerRecord access) {
+      return findAuthorisation(access);
+    }
+
+    @Override
+    public PlannedAccess.Judged judge(LedgerRecord undated) {
+      return judged(undated, checkAccess(undated));
+    }
+
+    @Override
+    public Submitted submitIfAllowed(LedgerRecord dated) {
+      dated.validate();
+      if (!isAllowed(dated)) {
+        throw new RefusedException(Reason.CONDITION_FAILED, "the record is not allowed");
+      }
+
+      int leaf = records.size();
+      try {
+        return submit(dated, confirmation);
+      } catch (MunimentException e) {
+        if (records.size() > leaf) {
+          LedgerRecord correction = Permit.correction(dated, leaf, UnservedRecords.REASON);
+          new Write(List.of(correction), Confirmation.COMMIT, null).append();
+        }
+        throw e;
+      }
+    }
+
+    private boolean isAllowed(LedgerRecord dated) {
+      if (dated.body() instanceof LicenceUsed) {
+        return checkLicence(dated).isAllowed();
+      }
+
+      Record undated = dated.toMessage().toBuilder().clearOccurredAt().build();
+      CheckedAccess checked = checkAndDate(LedgerRecord.fromMessage(undated));
+      return checked.isAllowed() && !checked.isPurposeMissing();
+    }
+
+    @Override
+    public Submitted submitAttempt(LedgerRecord attempt) {
+      return submit(attempt, Confirmation.COMMIT);
+    }
+
+    @Override
+    public Submitted submitCorrection(LedgerRecord correction) {
+      return submit(correction, confirmation);
+    }
+  }
+
   /** A write whose records are appended once, however often its results are asked for. */
   private final class Write {
     private final List<LedgerRecord> batch;
@@ -288,9 +364,9 @@ public final class FakeClient implements LedgerClient {
     private final SortedMap<Integer, MunimentException> failed = new TreeMap<>();
 
     /** Null if there is none. */
-    private final Condition condition;
+    private final UnchangedSince condition;
 
-    Write(List<LedgerRecord> batch, Confirmation confirmation, Condition condition) {
+    Write(List<LedgerRecord> batch, Confirmation confirmation, UnchangedSince condition) {
       this.batch = batch;
       this.confirmation = confirmation;
       this.condition = condition;

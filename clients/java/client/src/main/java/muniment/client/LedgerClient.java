@@ -18,6 +18,60 @@ public interface LedgerClient extends AutoCloseable {
   LedgerClient withDeadline(Duration deadline);
 
   /**
+   * Records an access or a licence's use if the ledger allows it. Call it before you serve the data
+   * or rely on the licence, and do neither if it throws. It needs rules version 6.
+   *
+   * <pre>{@code
+   * Permit permit = client.permit(planned);
+   * try {
+   *   send(rows);
+   * } catch (ConnectException e) {
+   *   permit.notServed("the consumer was unreachable");
+   * }
+   * }</pre>
+   *
+   * <p>The client dates the record, and cites the grant of an access that cites none. The access's
+   * rows count against the grant's quota at once, so concurrent callers cannot exceed it. "Permits"
+   * in {@code docs/reference/clients.md} has the steps, which share one deadline.
+   *
+   * <p>If the call fails or is interrupted when its record may be in the ledger, the client
+   * corrects that as not served, in the background. {@link #close} waits for this as for any write.
+   *
+   * @throws DeniedException if the ledger does not allow it
+   * @throws OutcomeUnknownException if the record may be written, but was not confirmed in time. It
+   *     cannot be resumed: ask for a new permit, with a new exchange id
+   * @throws IllegalArgumentException if the record is of another kind, has a time or a stream
+   *     position, or is an access that did not succeed
+   */
+  default Permit permit(LedgerRecord planned) {
+    return permit(planned, Confirmation.RECEIPT);
+  }
+
+  /**
+   * Asks for a permit, and waits for the given confirmation. If another bureau's member takes the
+   * record, the call always waits for a receipt.
+   *
+   * <p>A class that wraps a client must delegate this method and its asynchronous form. The default
+   * throws {@link UnsupportedOperationException}.
+   */
+  default Permit permit(LedgerRecord planned, Confirmation confirmation) {
+    throw PlannedAccess.notDelegated(this, "permit");
+  }
+
+  /**
+   * The asynchronous form of {@link #permit(LedgerRecord)}. If you cancel this future or let it
+   * time out, the record is corrected as not served.
+   */
+  default CompletableFuture<Permit> permitAsync(LedgerRecord planned) {
+    return permitAsync(planned, Confirmation.RECEIPT);
+  }
+
+  /** The asynchronous form of {@link #permit(LedgerRecord, Confirmation)}. */
+  default CompletableFuture<Permit> permitAsync(LedgerRecord planned, Confirmation confirmation) {
+    throw PlannedAccess.notDelegated(this, "permitAsync");
+  }
+
+  /**
    * Appends a record, and returns it with its verified receipt. A flagged record is not an error.
    *
    * @throws RefusedException if the ledger refuses the record

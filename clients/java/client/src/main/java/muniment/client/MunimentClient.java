@@ -63,6 +63,20 @@ public final class MunimentClient implements LedgerClient {
   }
 
   @Override
+  public Permit permit(LedgerRecord planned, Confirmation confirmation) {
+    PlannedPermit permit = new PlannedPermit(planned, session.grants());
+    return whilePending(deadline -> permit.obtain(new PermitCalls(this, confirmation, deadline)));
+  }
+
+  @Override
+  public CompletableFuture<Permit> permitAsync(LedgerRecord planned, Confirmation confirmation) {
+    PlannedPermit permit = new PlannedPermit(planned, session.grants());
+    PermitCalls calls = new PermitCalls(this, confirmation, deadline());
+    return new AsyncCall<>(session, () -> permit.obtain(calls), session.unserved()::correct)
+        .startWrite();
+  }
+
+  @Override
   public Submitted submit(LedgerRecord record, Confirmation confirmation) {
     return submitBatch(List.of(record), confirmation).get(0);
   }
@@ -92,7 +106,7 @@ public final class MunimentClient implements LedgerClient {
 
   @Override
   public List<Submitted> submitBatchIfUnchangedSince(long treeSize, List<LedgerRecord> records) {
-    Condition condition = new Condition(treeSize);
+    Condition condition = new Condition.UnchangedSince(treeSize);
 
     return whilePending(
         deadline -> {
@@ -148,7 +162,7 @@ public final class MunimentClient implements LedgerClient {
     return async(deadline -> use.check(planned -> checkSettled(planned, deadline))).start();
   }
 
-  private PlannedAccess.Judged checkSettled(LedgerRecord record, Deadline deadline) {
+  PlannedAccess.Judged checkSettled(LedgerRecord record, Deadline deadline) {
     return session.reads().checkSettled(Lists.sorted(record.toMessage()), deadline);
   }
 
@@ -238,7 +252,7 @@ public final class MunimentClient implements LedgerClient {
   }
 
   /** Runs a write on this thread. Closing the client waits for it. */
-  private List<Submitted> whilePending(Function<Deadline, List<Submitted>> call) {
+  private <T> T whilePending(Function<Deadline, T> call) {
     PendingWrites.Write write = new PendingWrites.Write();
     write.thread = Thread.currentThread();
     session.pending().add(write);

@@ -6,6 +6,7 @@ package muniment.client;
 public abstract sealed class MunimentException extends RuntimeException
     permits CertificateRefusedException,
         ConfigurationException,
+        DeniedException,
         OutcomeUnknownException,
         PartialBatchException,
         ReceiptUnavailableException,

@@ -51,6 +51,11 @@ final class PendingWrites {
     writes.add(write);
   }
 
+  /** Adds a write that finishes the work of a pending one, even if the client is closing. */
+  synchronized void addFollowUp(Write write) {
+    writes.add(write);
+  }
+
   /** Call this after the write's callbacks, because the JVM may exit as soon as it is closed. */
   synchronized void remove(Write write) {
     if (writes.remove(write) && writes.isEmpty()) {

@@ -2,16 +2,12 @@ package muniment.client;
 
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
@@ -58,18 +54,18 @@ final class Pipeline<Q, T> {
 
   private Void runAt(
       Connection connection, Attempts attempts, ObjIntConsumer<Cluster.Response<T>> action) {
-    Queue<Call> inFlight = new ArrayDeque<>();
+    Queue<Call<T>> inFlight = new ArrayDeque<>();
     StatusRuntimeException failure = null;
     do {
       while (failure == null && inFlight.size() < IN_FLIGHT_MAX && !unsent.isEmpty()) {
-        Call call = new Call(unsent.remove());
+        Call<T> call = new Call<>(unsent.remove(), new UnaryResponse<>());
         ClientCalls.asyncUnaryCall(
-            attempts.newCall(connection, method), requests.get(call.index), call);
+            attempts.newCall(connection, method), requests.get(call.index), call.response);
         inFlight.add(call);
       }
-      Call call = inFlight.remove();
+      Call<T> call = inFlight.remove();
       try {
-        T message = call.await();
+        T message = UnaryResponse.await(call.response);
         cluster.checkHeader(connection.endpoint(), header.apply(message));
         action.accept(new Cluster.Response<>(connection.endpoint(), message), call.index);
       } catch (StatusRuntimeException e) {
@@ -83,42 +79,5 @@ final class Pipeline<Q, T> {
     return null;
   }
 
-  private final class Call implements StreamObserver<T> {
-    private final int index;
-    private final CompletableFuture<T> response = new CompletableFuture<>();
-
-    Call(int index) {
-      this.index = index;
-    }
-
-    /** Waits until the call ends, which it does at its deadline at the latest. */
-    T await() {
-      try {
-        return response.get();
-      } catch (ExecutionException e) {
-        throw Status.fromThrowable(e.getCause())
-            .asRuntimeException(Status.trailersFromThrowable(e.getCause()));
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw Status.CANCELLED.withCause(e).asRuntimeException();
-      }
-    }
-
-    @Override
-    public void onNext(T message) {
-      response.complete(message);
-    }
-
-    @Override
-    public void onError(Throwable error) {
-      response.completeExceptionally(error);
-    }
-
-    @Override
-    public void onCompleted() {
-      if (!response.isDone()) {
-        onError(Status.INTERNAL.withDescription("the response is missing").asRuntimeException());
-      }
-    }
-  }
+  private record Call<T>(int index, UnaryResponse<T> response) {}
 }

@@ -75,7 +75,7 @@ public enum Reason {
   DAMAGED(Retry.ELSEWHERE, true),
   /** The node has a bug. */
   INTERNAL(Retry.ELSEWHERE, true),
-  /** A later record has changed the object of a conditional decision. */
+  /** The object of a conditional decision has changed, or a permit's record was not allowed. */
   CONDITION_FAILED(Retry.NO, false),
   /** A reason that is newer than this library. */
   UNKNOWN(Retry.NO, true);

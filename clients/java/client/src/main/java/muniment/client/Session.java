@@ -13,6 +13,8 @@ record Session(
     Receipts receipts,
     Writes writes,
     PendingWrites pending,
+    RememberedGrants grants,
+    UnservedRecords unserved,
     Executor executor,
     UnaryOperator<Runnable> taskDecorator,
     int bureau) {

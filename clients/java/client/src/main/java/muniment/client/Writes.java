@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.toUnmodifiableList;
 import com.google.protobuf.ByteString;
 import io.grpc.Deadline;
 import io.grpc.MethodDescriptor;
+import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.time.Instant;
 import java.util.List;
@@ -14,10 +15,11 @@ import muniment.client.Submission.Slot;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.LedgerServiceGrpc;
 import muniment.v1.Submit.Level;
+import muniment.v1.Submit.StreamItem;
 import muniment.v1.Submit.SubmitBatchRequest;
 import muniment.v1.Submit.SubmitBatchResponse;
-import muniment.v1.Submit.SubmitRequest;
-import muniment.v1.Submit.SubmitResponse;
+import muniment.v1.Submit.SubmitEachRequest;
+import muniment.v1.Submit.SubmitEachResponse;
 import muniment.v1.Submit.SubmitResult;
 import muniment.v1.Submit.SubmittedRecord;
 import muniment.verifier.Admission;
@@ -108,6 +110,20 @@ final class Writes {
   }
 
   /**
+   * Writes one record for a caller that will act on the result. Another bureau's member could
+   * invent an acknowledgement, so that counts only with a receipt.
+   */
+  Submitted writeTrusted(Submission submission, Confirmation confirmation, Deadline deadline) {
+    Submitted written = write(List.of(submission), confirmation, deadline).getFirst();
+
+    String acknowledger = submission.slots.getFirst().endpoint;
+    if (written.isProven() || cluster.trusted().has(acknowledger)) {
+      return written;
+    }
+    return receipts.results(submission.slots, Confirmation.RECEIPT, deadline).getFirst();
+  }
+
+  /**
    * Settles every record of a submission. If its request id is too old, or this machine's clock is
    * wrong, the records are looked up, and those that are missing are sent under a new id.
    */
@@ -160,6 +176,7 @@ final class Writes {
   /** Sends a submission until it gets a response. Returns a refusal that is about time, or null. */
   private RefusedException send(Submission submission, Level level, Deadline deadline) {
     boolean single = submission.sent.size() == 1;
+    // The method only names the call in errors, where a single write is a Submit.
     Attempts attempts =
         attempts(
             single ? LedgerServiceGrpc.getSubmitMethod() : LedgerServiceGrpc.getSubmitBatchMethod(),
@@ -206,21 +223,49 @@ final class Writes {
 
   private List<SubmitResult> sendOne(
       Submission submission, Level level, Attempts attempts, Connection connection) {
-    boolean wantsReceipt = level == Level.LEVEL_COSIGNED;
-    SubmitRequest request =
-        SubmitRequest.newBuilder()
-            .setRequestId(submission.requestId)
-            .setRecord(submission.sent.get(0).record.encoded())
-            .setWaitFor(level)
-            .setPinnedSize(wantsReceipt ? pin.size() : 0)
-            .setTrustedEpoch(wantsReceipt ? reads.trustedEpoch() : 0)
-            .setAdmission(admission(attempts.signsFor(connection), List.of(submission)))
-            .build();
-    SubmitResponse response =
-        attempts.send(connection, LedgerServiceGrpc.getSubmitMethod(), request);
+    Combiner.Kind kind = new Combiner.Kind(level, attempts.signsFor(connection));
+    Combiner combiner =
+        connection.combiner(kind, () -> new Combiner(connection, group -> request(kind, group)));
+
+    // The original may get a new request id while an abandoned try is still waiting to be sent.
+    Submission copy =
+        new Submission(submission.requestId, List.of(submission.sent.getFirst().record));
+    SubmitEachResponse response = combiner.submit(copy, attempts.tryTimeout(connection.member()));
     cluster.checkHeader(connection.endpoint(), response.getHeader());
     pin.offer(response.getConsistencyList());
-    return List.of(SubmitResult.newBuilder().setSubmitted(response.getSubmitted()).build());
+
+    SubmitResult result = response.getResults(0);
+    if (result.hasError()) {
+      throw asFailedCall(connection.endpoint(), result);
+    }
+    return List.of(result);
+  }
+
+  private SubmitEachRequest request(Combiner.Kind kind, List<Submission> group) {
+    SubmitEachRequest.Builder request =
+        SubmitEachRequest.newBuilder()
+            .setWaitFor(kind.level())
+            .setAdmission(admission(kind.isSigned(), group));
+    if (kind.level() == Level.LEVEL_COSIGNED) {
+      request.setPinnedSize(pin.size()).setTrustedEpoch(reads.trustedEpoch());
+    }
+
+    for (Submission submission : group) {
+      request.addItems(
+          StreamItem.newBuilder()
+              .setRequestId(submission.requestId)
+              .setRecord(submission.sent.getFirst().record.encoded()));
+    }
+    return request.build();
+  }
+
+  /** Returns a record's error in the form that {@link Attempts} retries. */
+  private static StatusRuntimeException asFailedCall(String endpoint, SubmitResult result) {
+    try {
+      return StatusProto.toStatusRuntimeException(result.getError());
+    } catch (IllegalArgumentException invalidCode) {
+      throw new VerificationException(endpoint, invalidCode);
+    }
   }
 
   private List<SubmitResult> sendBatch(
@@ -247,7 +292,7 @@ final class Writes {
       for (SubmitResult result : results) {
         Reason reason = result.hasError() ? refusalOf(endpoint, result).reason() : null;
         if (reason != null && !reason.isAboutRecord() && !reason.isAboutTime()) {
-          throw StatusProto.toStatusRuntimeException(result.getError());
+          throw asFailedCall(endpoint, result);
         }
       }
     }

@@ -68,6 +68,8 @@ final class CheckedAccessTest {
     var wrapper =
         (LedgerClient) Proxy.newProxyInstance(loader, types, InvocationHandler::invokeDefault);
 
+    assertThrows(UnsupportedOperationException.class, () -> wrapper.permit(planned));
+    assertThrows(UnsupportedOperationException.class, () -> wrapper.permitAsync(planned));
     assertThrows(UnsupportedOperationException.class, () -> wrapper.checkAndDate(planned));
     assertThrows(UnsupportedOperationException.class, () -> wrapper.checkAndDateAsync(planned));
     assertThrows(UnsupportedOperationException.class, () -> wrapper.checkLicence(planned));

@@ -22,6 +22,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import muniment.client.Condition.UnchangedSince;
 import muniment.client.records.AccessExecuted;
 import muniment.client.records.AccessOutcome;
 import muniment.client.records.AuthenticationMethod;
@@ -126,11 +127,11 @@ final class EncoderTest {
 
     assertEquals(
         ByteString.fromHex("0123456789ab81ffbf0102030405ffff"),
-        new Condition(0x01_0203_0405L).stateIn(plain));
+        new UnchangedSince(0x01_0203_0405L).stateIn(plain));
     assertEquals(
         ByteString.fromHex("0123456789ab81ffbfffffffffffffff"),
-        new Condition(1L << 40).stateIn(plain));
-    assertThrows(IllegalArgumentException.class, () -> new Condition(-1));
+        new UnchangedSince(1L << 40).stateIn(plain));
+    assertThrows(IllegalArgumentException.class, () -> new UnchangedSince(-1));
   }
 
   @Test

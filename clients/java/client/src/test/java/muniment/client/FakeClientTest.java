@@ -7,13 +7,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import muniment.client.records.AccessExecuted;
 import muniment.client.records.Actor;
+import muniment.client.records.AuthorisationRevoked;
 import muniment.client.records.LedgerRecord;
 import muniment.client.records.Side;
+import muniment.v1.RecordOuterClass.Record;
+import muniment.verifier.Flag;
 import muniment.verifier.InvalidEvidenceException;
 import muniment.verifier.Outcome;
 import muniment.verifier.Receipt;
@@ -33,6 +37,50 @@ final class FakeClientTest {
     var body = AccessExecuted.builder().side(Side.PROVIDER).exchange(exchange);
     body.provider("bureau:hefei").consumer("bureau:bozhou").dataSet("dataset:lawyers");
     return LedgerRecord.builder(body.build()).actor(Actor.ofSystem("system:gateway")).build();
+  }
+
+  @Test
+  void aPermitThatFailsAfterItsRecordIsCorrectedAndCannotBeResumed() {
+    ledger.loseNextResponse();
+    var lost = assertThrows(OutcomeUnknownException.class, () -> ledger.permit(FIRST));
+    assertThrows(IllegalArgumentException.class, () -> ledger.resume(lost));
+
+    ledger.withholdNextReceipt();
+    assertThrows(OutcomeUnknownException.class, () -> ledger.permit(SECOND));
+
+    ledger.failNext(new UnavailableException("down", null));
+    assertThrows(UnavailableException.class, () -> ledger.permit(SECOND));
+
+    List<Long> corrected =
+        ledger.records().stream()
+            .map(LedgerRecord::toMessage)
+            .filter(Record::hasCorrected)
+            .map(record -> record.getCorrected().getTarget().getIndex())
+            .toList();
+    assertEquals(List.of(0L, 2L), corrected);
+    assertEquals(4, ledger.treeSize());
+  }
+
+  @Test
+  void aPermitIsDeniedEvenIfItsAttemptCannotBeWritten() {
+    ledger.judgeWith(record -> new Verdict(Flag.A03.mask()));
+    ledger.failNext(new UnavailableException("down", null));
+
+    var denial = assertThrows(DeniedException.class, () -> ledger.permit(FIRST));
+    assertEquals(List.of(Flag.A03), denial.verdict().flags());
+    assertTrue(denial.attempt().isEmpty());
+    assertEquals(List.of(), ledger.records());
+  }
+
+  @Test
+  void aPermitIsOnlyForWhatIsAboutToHappen() {
+    LedgerRecord dated = ledger.permit(FIRST).record();
+    LedgerRecord numbered = FIRST.toBuilder().stream("gateway", 1).build();
+    LedgerRecord decision = LedgerRecord.of(new AuthorisationRevoked(0, Instant.now(), ""));
+
+    for (LedgerRecord record : List.of(dated, numbered, decision)) {
+      assertThrows(IllegalArgumentException.class, () -> ledger.permit(record));
+    }
   }
 
   @Test

@@ -68,7 +68,7 @@ final class BackgroundWritesTest extends OneLedger {
     ExecutorService oneThread = Executors.newSingleThreadExecutor();
     try (Proxy proxy = new Proxy(ledger)) {
       CountDownLatch dropped = new CountDownLatch(2);
-      for (String method : List.of("Submit", "SubmitStream")) {
+      for (String method : List.of("SubmitEach", "SubmitStream")) {
         proxy.responses.put(
             method,
             response -> {
@@ -146,6 +146,6 @@ final class BackgroundWritesTest extends OneLedger {
             client.writer().submit(access()).join();
           });
     }
-    assertEquals(Set.of("Submit a b", "SubmitStream a b"), seen);
+    assertEquals(Set.of("SubmitEach a b", "SubmitStream a b"), seen);
   }
 }

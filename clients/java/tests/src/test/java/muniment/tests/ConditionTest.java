@@ -71,17 +71,17 @@ final class ConditionTest extends OneLedger {
 
   @Test
   void aStaleResumptionIsRefusedAfterOneAttempt() {
-    long callsBefore = proxy.calls("Submit");
+    long callsBefore = proxy.calls("SubmitEach");
 
     assertStaleResumptionIsRefused();
-    assertEquals(callsBefore + 1, proxy.calls("Submit"));
+    assertEquals(callsBefore + 1, proxy.calls("SubmitEach"));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"EXPIRED", "CLIENT_CLOCK"})
   void aRenewedRequestIdKeepsTheCondition(Reason untimely) {
     proxy.refusals.put(
-        "Submit", Proxy.refusal(Status.Code.FAILED_PRECONDITION, untimely, Map.of()));
+        "SubmitEach", Proxy.refusal(Status.Code.FAILED_PRECONDITION, untimely, Map.of()));
 
     assertStaleResumptionIsRefused();
   }
@@ -89,7 +89,7 @@ final class ConditionTest extends OneLedger {
   @Test
   void theRetryOfACurrentResumptionGetsTheFirstResult() {
     long size = client.treeSize();
-    proxy.responses.put("Submit", response -> null);
+    proxy.responses.put("SubmitEach", response -> null);
     proxy.afterDrop = Status.DATA_LOSS;
     var unknown =
         assertThrows(

@@ -5,6 +5,7 @@ import static java.time.temporal.ChronoUnit.MILLIS;
 import static muniment.tests.Support.GATEWAY;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Instant;
@@ -13,9 +14,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 import muniment.client.Confirmation;
+import muniment.client.DeniedException;
 import muniment.client.LicenceCheck;
 import muniment.client.LicenceStatus;
 import muniment.client.MunimentClient;
+import muniment.client.Permit;
 import muniment.client.Submitted;
 import muniment.client.records.Body;
 import muniment.client.records.GeneratedBody;
@@ -26,6 +29,7 @@ import muniment.client.records.LicenceRevoked;
 import muniment.client.records.LicenceUse;
 import muniment.client.records.LicenceUsed;
 import muniment.v1.Check.CheckAccessResponse;
+import muniment.v1.RecordOuterClass.Corrected;
 import muniment.v1.RecordOuterClass.LicenceSuspended;
 import muniment.verifier.Flag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +62,35 @@ abstract class LicenceChecks {
     assertRecorded(LicenceStatus.EXPIRED, shown(expired));
     assertRecorded(LicenceStatus.SUSPENDED, shown(suspended));
     assertRecorded(LicenceStatus.REVOKED, shown(revoked));
+  }
+
+  @Test
+  void onlyAValidLicenceGetsAPermit() {
+    String revoked = issue(licence());
+    revoke(revoked);
+    assertDeniedAndRecorded(LicenceStatus.REVOKED, shown(revoked));
+    assertDeniedAndRecorded(LicenceStatus.UNKNOWN, shown("licence:invented"));
+
+    LicenceUsed valid = shown(issue(licence())).build();
+    Permit permit = client().permit(plan(valid));
+    assertEquals(valid, client().get(permit.submitted().leaf()).record().orElseThrow().body());
+
+    Submitted correction = permit.notServed("the holder left");
+    Corrected corrected =
+        client().get(correction.leaf()).record().orElseThrow().toMessage().getCorrected();
+    assertEquals("mode", corrected.getField());
+    assertEquals("LICENCE_USE_CHECKED", corrected.getValue());
+  }
+
+  @Test
+  void aPermitWithoutConsentIsDeniedAndNotRecorded() {
+    LedgerRecord planned = plan(shown(issue(licence().consentRequired(true))).build());
+    long size = client().treeSize();
+
+    var denial = assertThrows(DeniedException.class, () -> client().permit(planned));
+    assertTrue(denial.isConsentMissing());
+    assertTrue(denial.attempt().isEmpty());
+    assertEquals(size, client().treeSize());
   }
 
   @Test
@@ -150,6 +183,14 @@ abstract class LicenceChecks {
     LicenceUsed expected = use.mode(isValid ? LicenceUse.SHOWN : LicenceUse.CHECKED).build();
     assertEquals(expected, client().get(written.leaf()).record().orElseThrow().body());
     return checked;
+  }
+
+  private void assertDeniedAndRecorded(LicenceStatus status, LicenceUsed.Builder use) {
+    var denial = assertThrows(DeniedException.class, () -> client().permit(plan(use.build())));
+    assertEquals(Optional.of(status), denial.licenceStatus());
+
+    LedgerRecord attempt = client().get(denial.attempt().orElseThrow()).record().orElseThrow();
+    assertEquals(use.mode(LicenceUse.CHECKED).build(), attempt.body());
   }
 
   private void assertStatusAt(LicenceStatus status, String licence, Instant time) {

@@ -32,7 +32,7 @@ import muniment.client.VerificationException;
 import muniment.client.Watch;
 import muniment.v1.Members.GetMembersResponse;
 import muniment.v1.Proof.GetReceiptRequest;
-import muniment.v1.Submit.SubmitRequest;
+import muniment.v1.Submit.SubmitEachRequest;
 import muniment.verifier.AnswerFile;
 import muniment.verifier.AnswerVerifier;
 import muniment.verifier.InvalidEvidenceException;
@@ -274,11 +274,11 @@ final class MembersTest {
     try (Proxy proxy = new Proxy(bureaus);
         MunimentClient writer = builder.trustFile(trust).endpoints(proxy.endpoints()).build()) {
       proxy.requests.put(
-          "Submit",
+          "SubmitEach",
           Proxy.edit(
-              SubmitRequest.parser(),
+              SubmitEachRequest.parser(),
               request -> {
-                sent.add("Submit " + request.getTrustedEpoch());
+                sent.add("SubmitEach " + request.getTrustedEpoch());
                 return request;
               }));
       proxy.requests.put(
@@ -295,7 +295,7 @@ final class MembersTest {
       receiptsOfEveryCall(writer);
     }
 
-    assertEquals(Set.of("Submit " + epoch, "GetReceipt " + epoch), sent);
+    assertEquals(Set.of("SubmitEach " + epoch, "GetReceipt " + epoch), sent);
   }
 
   /** Returns the receipts of a write, a batch and a read. */

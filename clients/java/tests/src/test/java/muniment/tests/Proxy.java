@@ -37,7 +37,7 @@ import java.util.function.UnaryOperator;
 import muniment.client.Reason;
 import muniment.v1.Proof.ConsistencyPath;
 import muniment.v1.Proof.GetReceiptResponse;
-import muniment.v1.Submit.SubmitResponse;
+import muniment.v1.Submit.SubmitEachResponse;
 
 /**
  * A gRPC proxy in front of Hefei's member that can change messages, or drop them by returning null.
@@ -113,9 +113,9 @@ final class Proxy implements AutoCloseable {
   /** Replaces the consistency proofs that come with each receipt. */
   void editOfferedProofs(UnaryOperator<List<ConsistencyPath>> change) {
     responses.put(
-        "Submit",
+        "SubmitEach",
         edit(
-            SubmitResponse.parser(),
+            SubmitEachResponse.parser(),
             response ->
                 response.toBuilder()
                     .clearConsistency()

@@ -47,7 +47,7 @@ import muniment.v1.RecordOuterClass.Record;
 import muniment.v1.Sharing.FindAuthorisationResponse;
 import muniment.v1.Submit.Level;
 import muniment.v1.Submit.SubmitBatchResponse;
-import muniment.v1.Submit.SubmitResponse;
+import muniment.v1.Submit.SubmitEachResponse;
 import muniment.verifier.Suite;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,6 +56,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Responses that a proxy changes or loses. */
 final class ProxyTest extends OneLedger {
@@ -100,7 +102,9 @@ final class ProxyTest extends OneLedger {
             "ListRecords", () -> client.list(query).toList(),
             "WatchRecords", () -> client.watch(query).poll(PATIENCE));
     Map<String, Executable> receipts =
-        Map.of("Submit", () -> client.submit(access()), "GetReceipt", () -> client.receipt(leaf));
+        Map.of(
+            "SubmitEach", () -> client.submit(access()),
+            "GetReceipt", () -> client.receipt(leaf));
     ByteString ledgerId = client.trustFile().ledgerId();
     for (var calls : List.of(reads, receipts)) {
       calls.forEach((method, call) -> assertDetected(method, flip(ledgerId, 0), call));
@@ -134,6 +138,9 @@ final class ProxyTest extends OneLedger {
           proxy.refusals.put(method, Status.UNIMPLEMENTED.asRuntimeException(new Metadata()));
           assertAsksForUpgrade(proxy, method + " at ", call);
         });
+
+    proxy.refusals.put("SubmitEach", Status.UNIMPLEMENTED.asRuntimeException(new Metadata()));
+    assertAsksForUpgrade(proxy, "Submit at ", () -> client.submit(access()));
   }
 
   @Test
@@ -158,7 +165,7 @@ final class ProxyTest extends OneLedger {
     var error = assertThrows(ConfigurationException.class, call);
     assertMentions(member.endpoints().get(0), error);
     assertMentions(lack, error);
-    assertMentions("upgrade the members to 0.5.0 or later", error);
+    assertMentions("upgrade the members to 0.6.0 or later", error);
   }
 
   @Test
@@ -175,12 +182,13 @@ final class ProxyTest extends OneLedger {
   void aValidReceiptOfSomethingElseIsRejected() {
     Submitted other = client.submit(access());
     assertDetected(
-        "Submit",
+        "SubmitEach",
         edit(
-            SubmitResponse.parser(),
+            SubmitEachResponse.parser(),
             response -> {
-              SubmitResponse.Builder changed = response.toBuilder();
+              SubmitEachResponse.Builder changed = response.toBuilder();
               changed
+                  .getResultsBuilder(0)
                   .getSubmittedBuilder()
                   .setLeafIndex(other.leaf())
                   .setAcceptedAtMs(other.acceptedAt().toEpochMilli())
@@ -229,12 +237,12 @@ final class ProxyTest extends OneLedger {
     client.submit(access());
     Set<ByteString> sent = ConcurrentHashMap.newKeySet();
     proxy.requests.put(
-        "Submit",
+        "SubmitEach",
         request -> {
           sent.add(ByteString.copyFrom(request));
           return request;
         });
-    proxy.responses.put("Submit", response -> null);
+    proxy.responses.put("SubmitEach", response -> null);
     LedgerRecord record = access();
     var unknown =
         assertThrows(
@@ -281,7 +289,7 @@ final class ProxyTest extends OneLedger {
         // A false ledger time sets the client's clock wrong. The real member then refuses its
         // request ids.
         long falseTime = System.currentTimeMillis() + error;
-        proxy.refusals.put("Submit", refusal(Reason.CLIENT_CLOCK, falseTime));
+        proxy.refusals.put("SubmitEach", refusal(Reason.CLIENT_CLOCK, falseTime));
         assertThrows(RefusedException.class, () -> client.submit(access()));
         LedgerRecord record = access();
         Submitted written =
@@ -299,15 +307,16 @@ final class ProxyTest extends OneLedger {
     }
   }
 
-  @Test
-  void aWrittenRecordWithoutAReceiptReportsItsLeaf() {
+  @ParameterizedTest
+  @EnumSource(names = {"LEVEL_COMMITTED", "LEVEL_COSIGNED"})
+  void aWrittenRecordWithoutAReceiptReportsItsLeaf(Level level) {
     proxy.responses.put(
-        "Submit",
+        "SubmitEach",
         edit(
-            SubmitResponse.parser(),
+            SubmitEachResponse.parser(),
             response -> {
-              SubmitResponse.Builder changed = response.toBuilder();
-              changed.getSubmittedBuilder().clearReceipt().setLevel(Level.LEVEL_COMMITTED);
+              SubmitEachResponse.Builder changed = response.toBuilder();
+              changed.getResultsBuilder(0).getSubmittedBuilder().clearReceipt().setLevel(level);
               return changed.build();
             }));
     assertTrue(client.submit(access()).isProven(), "the receipt is fetched");

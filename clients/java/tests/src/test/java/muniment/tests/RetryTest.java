@@ -31,6 +31,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import muniment.client.ClientBuilder;
+import muniment.client.Confirmation;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
 import muniment.client.Reason;
@@ -45,8 +46,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -81,11 +85,36 @@ final class RetryTest {
     other.close();
   }
 
+  @Nested
+  @Execution(ExecutionMode.SAME_THREAD)
+  final class Combined extends CombinedCalls {
+    @Override
+    Proxy member(boolean isSigned) {
+      return isSigned ? other : own;
+    }
+
+    @Override
+    ClientBuilder builder() {
+      return client();
+    }
+  }
+
+  @Test
+  void aPermitFromAnotherBureausMemberNeedsAReceipt() {
+    try (MunimentClient client = client().build()) {
+      Grant grant = Grant.give(client, 0);
+      assertFalse(client.permit(grant.access(1), Confirmation.COMMIT).submitted().isProven());
+
+      own.refusesAll = refusal(Reason.NO_QUORUM);
+      assertTrue(isSignedByClient(client.permit(grant.access(1), Confirmation.COMMIT).submitted()));
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
-    "Submit, OUTCOME_UNKNOWN",
-    "Submit, NOT_LEADER",
-    "Submit, NO_QUORUM",
+    "SubmitEach, OUTCOME_UNKNOWN",
+    "SubmitEach, NOT_LEADER",
+    "SubmitEach, NO_QUORUM",
     "SubmitBatch, OUTCOME_UNKNOWN",
     "SubmitStream, OUTCOME_UNKNOWN",
     "SubmitStream, NO_QUORUM"
@@ -113,7 +142,7 @@ final class RetryTest {
       await("a probe", () -> client.get(0).isProven() && own.calls("GetStatistics") > 0);
       assertTrue(isSignedByClient(client.submit(access())));
       assertTrue(isSignedByClient(writer.submit(access()).join()), "an open stream moves too");
-      assertEquals(List.of(1L, 0L), List.of(own.calls("GetRecord"), own.calls("Submit")));
+      assertEquals(List.of(1L, 0L), List.of(own.calls("GetRecord"), own.calls("SubmitEach")));
 
       own.refusesAll = null;
       await("the stream's return", () -> !isSignedByClient(writer.submit(access()).join()));
@@ -137,12 +166,12 @@ final class RetryTest {
   void readsAndRateLimitedWritesStayWithTheOwnMember() {
     own.editOfferedProofs(proofs -> List.of());
     try (MunimentClient client = client().build()) {
-      own.refusals.put("Submit", refusal(Reason.RATE_LIMITED));
+      own.refusals.put("SubmitEach", refusal(Reason.RATE_LIMITED));
       long leaf = client.submit(access()).leaf();
       for (int i = 0; i < 3; i++) {
         client.receipt(leaf);
       }
-      assertEquals(List.of(2L, 3L), List.of(own.calls("Submit"), own.calls("GetReceipt")));
+      assertEquals(List.of(2L, 3L), List.of(own.calls("SubmitEach"), own.calls("GetReceipt")));
       assertNotEquals(0, own.calls("GetConsistencyProof"));
       assertEquals(0, other.calls("GetConsistencyProof"));
     }
@@ -173,7 +202,7 @@ final class RetryTest {
           @Override
           public <Q, T> ClientCall<Q, T> interceptCall(
               MethodDescriptor<Q, T> method, CallOptions options, Channel next) {
-            if ("Submit".equals(method.getBareMethodName())) {
+            if ("SubmitEach".equals(method.getBareMethodName())) {
               millis.add(options.getDeadline().timeRemaining(TimeUnit.MILLISECONDS));
             }
             return next.newCall(method, options);
@@ -212,7 +241,7 @@ final class RetryTest {
   }
 
   private static Submitted write(MunimentClient client, String method, LedgerRecord record) {
-    if (method.equals("Submit")) {
+    if (method.equals("SubmitEach")) {
       return client.submit(record);
     } else if (method.equals("SubmitBatch")) {
       return client.submitBatch(List.of(record, access())).get(0);

@@ -210,7 +210,7 @@ final class TlsTest {
               assertThrows(UnavailableException.class, () -> client.submit(access()))
                   .getMessage()
                   .contains(reason));
-      assertEquals(0, proxy.calls("Submit"));
+      assertEquals(0, proxy.calls("SubmitEach"));
     }
   }
 
