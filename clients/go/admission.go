@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"muniment.example/muniment/internal/suite"
+	"muniment.example/muniment/internal/transport"
 )
 
 var errNotAnAdmissionKey = errors.New("is not an Ed25519 key in PKCS #8 PEM form: create one with `muniment key bind`")
@@ -89,6 +90,9 @@ type submission struct {
 	id      requestID
 	records []*prepared
 }
+
+// signs reports whether a write on this connection needs the client's own signature.
+func (c *Client) signs(conn *transport.Conn) bool { return !conn.Own && c.admissionKey != nil }
 
 // sign returns an admission for these submissions, signed now.
 func (c *Client) sign(submissions ...submission) []byte {

@@ -23,8 +23,15 @@ type bureaus struct {
 // foundBureaus returns a running ledger of these founders.
 func foundBureaus(t *testing.T, founders ...string) *bureaus {
 	t.Helper()
+	return foundBureausWith(t, nil, founders...)
+}
+
+// foundBureausWith takes more options for `munimentd founding`.
+func foundBureausWith(t *testing.T, options []string, founders ...string) *bureaus {
+	t.Helper()
 	b := &bureaus{Ports: testenv.ReservePorts(t), Cluster: cluster.Empty(t)}
 	founding := []string{"founding", "--origin", setupOrigin, "--suite", "sha256", "--out", b.File("founding")}
+	founding = append(founding, options...)
 	for _, code := range founders {
 		b.create(t, code)
 		founding = append(founding, b.File(code, "keys", "founder.toml"))

@@ -23,7 +23,8 @@ type CheckedAccess struct {
 }
 
 // CheckAndDate checks an access, a delivery or the use of a licence that is about to happen, and returns its
-// record, dated as it was judged. A revocation that the check did not see does not flag that record.
+// record, dated as it was judged. A revocation that the check did not see does not flag that record. Prefer
+// [Client.Permit] if you can record before you serve.
 //
 // The record must have no time. Nothing is recorded. The check is linearizable, so it needs a majority.
 // A client that wraps another must pass on the options of CheckAccess, and a fake must call [ReportSettled].

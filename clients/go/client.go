@@ -38,6 +38,11 @@ type Client struct {
 
 	pending      *pendingWrites
 	closeTimeout time.Duration
+	combiner     combiner
+
+	permits permitter
+	// repairs has an element for each lost permit that is being repaired.
+	repairs chan struct{}
 
 	trusted trustedBureau
 	// writesToTrustedOnly keeps even signed writes from other bureaus' members.
@@ -88,6 +93,10 @@ func newClient(config Config, o options) (*Client, error) {
 	}
 	c := &Client{suite: suite.ByName(o.trust.Suite()), timeout: o.timeout, bureau: config.Bureau}
 	c.pending, c.closeTimeout = newPendingWrites(), o.closeTimeout
+	c.combiner = combiner{call: c.submitEach, lanes: map[route]*lane{}}
+	c.permits = permitter{ledger: c, now: c.clock.now, log: o.log, startRepair: c.startRepair}
+	c.repairs = make(chan struct{}, maxRepairs)
+
 	c.trust.Store(o.trust.Caching())
 	if o.shortReceipts {
 		c.trustedEpoch = o.trust.FileEpoch()

@@ -41,10 +41,20 @@ func ConditionOf(opts ...SubmitOption) (size uint64, ok bool) {
 // newRequestID returns an ID that states the write's condition.
 func (w *write) newRequestID(clock *clock) requestID {
 	id := clock.newRequestID()
-	if w.condition == nil {
+	switch {
+	case w.ifAllowed:
+		return id.ifAllowed()
+	case w.condition != nil:
+		return id.ifUnchangedSince(*w.condition)
+	default:
 		return id
 	}
-	return id.ifUnchangedSince(*w.condition)
+}
+
+// ifAllowed turns the ID into the UUIDv8 of a permit.
+func (id requestID) ifAllowed() requestID {
+	id[6] = 0x82
+	return id
 }
 
 // ifUnchangedSince turns the ID into a UUIDv8 with the size in five bytes. A larger size counts as the largest that

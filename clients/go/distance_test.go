@@ -3,7 +3,6 @@ package muniment_test
 import (
 	"context"
 	"iter"
-	"path"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -91,7 +90,7 @@ func hold(method string, held *atomic.Int64, release <-chan struct{}) muniment.O
 		ctx context.Context, called string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		opts ...grpc.CallOption,
 	) error {
-		if path.Base(called) == method {
+		if callName(called) == method {
 			held.Add(1)
 			select {
 			case <-release:

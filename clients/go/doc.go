@@ -3,8 +3,10 @@
 // [Open] returns a [Client] for a context that the `muniment` command line wrote. [Client.Submit] appends a
 // record and returns its verified receipt. [Client.Get], [Client.List] and [Client.Watch] read records.
 // [Client.Query] searches them, and proves that no match is missing. [Client.TagKeys] computes the tags that
-// stand for persons. [CheckLicence] asks whether a licence is valid. [Client.FindAuthorisation] finds the grant
-// for an access, and [CheckAndDate] checks that access.
+// stand for persons.
+//
+// [Client.Permit] records an access or a licence's use before it happens, and only if it is allowed. A service that
+// must record afterwards uses [Client.FindAuthorisation] with [CheckAndDate], or [CheckLicence].
 //
 // # Verification
 //
@@ -25,5 +27,5 @@
 //   - [*UnknownOutcomeError]: it may be written. Pass the error to [Client.Resume].
 //   - [*VerificationError]: a member responded, but the response cannot be believed.
 //
-// Any other error means that the call did not write the record.
+// Any other error means that the call did not write the record. [Client.Permit] describes its own errors.
 package muniment

@@ -32,6 +32,10 @@ var (
 		"record or skipped too long ago: if neither the record nor the stream key has changed, " +
 		"give it the stream's next number")
 
+	// ErrPermitLost means that [Client.Permit] failed after it had sent the record. If that record is in the ledger,
+	// the client corrects it as not served. The error also wraps why the client gave up.
+	ErrPermitLost = errors.New("the permit was not confirmed, so do not serve the data")
+
 	// ErrForked is the cause of a [*VerificationError] about two checkpoints that are not shown to be
 	// consistent with each other.
 	ErrForked = errors.New("the ledger forked")
@@ -52,7 +56,7 @@ func contextError(ctx context.Context, method string) error {
 // faulty or dishonest, or the trust file is the wrong one. The client never retries such a call,
 // except that it asks the other members for handovers.
 type VerificationError struct {
-	// Method is the gRPC method, and Endpoint the member that responded.
+	// Method is the gRPC method, or "Submit" for SubmitEach. Endpoint is the member that responded.
 	Method, Endpoint string
 	// Err is the cause. It may wrap a *verify.Error, [ErrForked] or [ErrRolledBack].
 	Err error
@@ -75,7 +79,7 @@ func (o origin) invalid(format string, args ...any) error {
 
 // tooOld returns the error for a member that lacks something which every supported release has.
 func (o origin) tooOld(lack error) error {
-	return fmt.Errorf("muniment: %s at %s: %w: %w: upgrade the members to 0.5.0 or later first",
+	return fmt.Errorf("muniment: %s at %s: %w: %w: upgrade the members to 0.6.0 or later first",
 		o.method, o.endpoint, errors.ErrUnsupported, lack)
 }
 

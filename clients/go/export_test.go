@@ -23,6 +23,29 @@ func (c *Client) CallsAtThePin() int {
 	return len(c.pin.waiting)
 }
 
+// DelayGroups makes single writes wait until a call that is in flight returns, however long that takes.
+func (c *Client) DelayGroups() {
+	c.combiner.mu.Lock()
+	defer c.combiner.mu.Unlock()
+
+	for _, lane := range c.combiner.lanes {
+		lane.lastSent = time.Now().Add(time.Hour)
+	}
+}
+
+// WaitingWrites counts the single writes whose group is not sent yet.
+func (c *Client) WaitingWrites() (count int) {
+	c.combiner.mu.Lock()
+	defer c.combiner.mu.Unlock()
+
+	for _, lane := range c.combiner.lanes {
+		if lane.waiting != nil {
+			count += len(lane.waiting.submissions)
+		}
+	}
+	return count
+}
+
 // SkewClock makes the client behave as if the machine's clock were off by this much.
 func (c *Client) SkewClock(offset time.Duration) { c.clock.offset.Store(int64(offset)) }
 

@@ -28,7 +28,14 @@ type SharingClient interface {
 	FindAuthorisation(ctx context.Context, planned Record, opts ...ReadOption) (FoundAuthorisation, error)
 }
 
-var _ SharingClient = (*Client)(nil)
+// A PermitClient is a [SharingClient] that also gives permits, as a [*Client] and a munimenttest.Fake do. A fake of your
+// own can use [PermitFrom].
+type PermitClient interface {
+	SharingClient
+	Permit(ctx context.Context, planned Record, opts ...SubmitOption) (*Permit, error)
+}
+
+var _ PermitClient = (*Client)(nil)
 
 // IsCommitOnly tells an implementation of [LedgerClient] whether the options include [CommitOnly].
 func IsCommitOnly(opts ...SubmitOption) bool { return newWrite("", opts).commitOnly }

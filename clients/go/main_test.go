@@ -242,7 +242,7 @@ var writers = map[string]writer{
 	},
 }
 
-// forEachWriter runs a subtest for each way to submit, named after its gRPC method.
+// forEachWriter runs a subtest for each way to submit, named as in [callName].
 func forEachWriter(t *testing.T, test func(t *testing.T, method string, write writer)) {
 	for method, write := range writers {
 		t.Run(method, func(t *testing.T) { test(t, method, write) })

@@ -14,7 +14,7 @@ func TestTheManualsSnippetsAreTakenFromTests(t *testing.T) {
 	for _, file := range []string{
 		"example_test.go", "verify/example_test.go", "munimenttest/munimenttest_test.go", "spelling/spelling_test.go",
 		"tags_test.go", "munimenttest/fake_test.go", "checked_access_test.go", "licence_check_test.go",
-		"found_authorisation_test.go", "condition_test.go",
+		"found_authorisation_test.go", "condition_test.go", "permit_test.go",
 	} {
 		compiled += words(testenv.RepositoryFile(t, "clients/go/"+file))
 	}

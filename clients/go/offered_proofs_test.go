@@ -31,7 +31,7 @@ func rewriteOffers(change func(*munimentv1.ConsistencyPath) *munimentv1.Consiste
 		}
 		return changed
 	}
-	submit := rewrite("Submit", func(r *munimentv1.SubmitResponse) { r.Consistency = changeAll(r.Consistency) })
+	submit := rewrite("Submit", func(r *munimentv1.SubmitEachResponse) { r.Consistency = changeAll(r.Consistency) })
 	receipt := rewrite("GetReceipt", func(r *munimentv1.GetReceiptResponse) {
 		r.Consistency = changeAll(r.Consistency)
 	})

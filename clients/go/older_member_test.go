@@ -21,7 +21,7 @@ func wantUpgradeAdvice(t *testing.T, err error, member *proxy, lack string) {
 		return
 	}
 
-	for _, want := range []string{member.config.Endpoints[0], lack, "upgrade the members to 0.5.0 or later"} {
+	for _, want := range []string{member.config.Endpoints[0], lack, "upgrade the members to 0.6.0 or later"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("got %q, want it to contain %q", err, want)
 		}
@@ -39,6 +39,7 @@ func TestAMissingCallAsksForAnUpgradeAndIsNotRetried(t *testing.T) {
 	for method, err := range map[string]error{
 		"FindAuthorisation": errorOf(client.FindAuthorisation(t.Context(), access("missing"))),
 		"CheckAccess":       errorOf(client.CheckAccess(t.Context(), access("missing"))),
+		"Submit":            errorOf(client.Submit(t.Context(), accesses(1)[0])),
 	} {
 		wantUpgradeAdvice(t, err, member, "lacks this call")
 		if calls := member.count(method); calls != 1 {

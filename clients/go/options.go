@@ -102,6 +102,8 @@ func WithAdmissionKey(current func() (ed25519.PrivateKey, error)) Option {
 // They see each attempt of a call with the values of the caller's context, and also the client's own requests:
 // for proofs, and to probe an unavailable member. The connection's Target is "passthrough:///" and the endpoint.
 // The client treats an interceptor's error like one from the network, so a write's outcome is then unknown.
+//
+// Concurrent calls of [Client.Submit] may share one call of SubmitEach, which has the values of the first one's context.
 func WithUnaryInterceptors(interceptors ...grpc.UnaryClientInterceptor) Option {
 	return func(o *options) { o.hooks = append(o.hooks, grpc.WithChainUnaryInterceptor(interceptors...)) }
 }

@@ -7,7 +7,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"os"
-	"path"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -138,7 +137,7 @@ type tracer struct{ seen sync.Map }
 
 func (r *tracer) note(ctx context.Context, hook, method string) {
 	if ctx.Value(traceKey{}) != nil {
-		r.seen.Store(hook+" "+path.Base(method), true)
+		r.seen.Store(hook+" "+callName(method), true)
 	}
 }
 

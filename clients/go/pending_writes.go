@@ -36,6 +36,13 @@ func (p *pendingWrites) add(method string) error {
 	return nil
 }
 
+// extend is like add, for more work of a write that has not called done yet. It succeeds even during Close.
+func (p *pendingWrites) extend() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.count++
+}
+
 func (p *pendingWrites) done() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -103,9 +103,17 @@ func (p *proxy) count(method string) int {
 	return p.calls[method]
 }
 
+// callName returns the name that the client's errors give to a gRPC method.
+func callName(fullMethod string) string {
+	if method := path.Base(fullMethod); method != "SubmitEach" {
+		return method
+	}
+	return "Submit"
+}
+
 func (p *proxy) forward(_ any, client grpc.ServerStream) error {
 	fullMethod, _ := grpc.MethodFromServerStream(client)
-	method, ctx := path.Base(fullMethod), client.Context()
+	method, ctx := callName(fullMethod), client.Context()
 	p.mu.Lock()
 	p.calls[method]++
 	intercept := p.intercept

@@ -14,7 +14,7 @@ import (
 
 // A RefusedError is a member's refusal of a call, or of one record.
 type RefusedError struct {
-	// Method is the gRPC method, and Endpoint the member that refused.
+	// Method is the gRPC method, or "Submit" for SubmitEach. Endpoint is the member that refused.
 	Method, Endpoint string
 	Reason           Reason
 	Code             codes.Code

@@ -65,9 +65,6 @@ func (c *Client) writing(method string) *retrier {
 	return &retrier{client: c, method: method, isWrite: true, trustedOnly: c.writesToTrustedOnly}
 }
 
-// signs reports whether a write on this connection needs the client's own signature.
-func (r *retrier) signs(conn *transport.Conn) bool { return !conn.Own && r.client.admissionKey != nil }
-
 // next returns the connection for the next attempt, or the error of the call.
 func (r *retrier) next(ctx context.Context) (*transport.Conn, error) {
 	for {
@@ -228,10 +225,10 @@ func (r *retrier) failed(ctx context.Context, conn *transport.Conn, err error) e
 		refusal = from.refusal(status.Convert(err))
 	}
 	if refusal == nil {
-		r.mayHaveWritten = r.isWrite
 		if status.Code(err) == codes.Unimplemented {
 			return from.tooOld(fmt.Errorf("the member lacks this call (%w)", err))
 		}
+		r.mayHaveWritten = r.isWrite
 		if !isLost(err) {
 			return fmt.Errorf("muniment: %s at %s: %w", r.method, from.endpoint, err)
 		}
@@ -240,7 +237,7 @@ func (r *retrier) failed(ctx context.Context, conn *transport.Conn, err error) e
 	}
 	r.mayHaveWritten = r.mayHaveWritten || r.isWrite && refusal.mayHaveWritten()
 	switch {
-	case refusal.is(ErrBadSignature) && r.signs(conn) && r.mayHaveOwnMember():
+	case refusal.is(ErrBadSignature) && r.client.signs(conn) && r.mayHaveOwnMember():
 		r.keyErr = refusal
 	case refusal.is(ErrNotFound) && !r.isWrite && r.client.trusted.excludes(statusOf(conn)):
 		// Nothing proves that something is absent.

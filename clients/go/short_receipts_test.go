@@ -30,7 +30,7 @@ func (s *sentEpochs) intercept(
 ) error {
 	s.mu.Lock()
 	switch request := request.(type) {
-	case *munimentv1.SubmitRequest:
+	case *munimentv1.SubmitEachRequest:
 		s.sent[sentEpoch{"Submit", request.TrustedEpoch}] = true
 	case *munimentv1.GetReceiptRequest:
 		s.sent[sentEpoch{"GetReceipt", request.TrustedEpoch}] = true

@@ -17,14 +17,12 @@ const (
 	batchRecordOverhead = 20
 )
 
-// The gRPC methods that write.
+// The calls that write, as errors name them. Submit uses the gRPC method SubmitEach.
 const (
 	methodSubmit       = "Submit"
 	methodSubmitBatch  = "SubmitBatch"
 	methodSubmitStream = "SubmitStream"
 )
-
-var errNotCosigned = errors.New("a committed record was not cosigned in time")
 
 // A SubmitOption changes a default of a write.
 type SubmitOption func(*write)
@@ -44,6 +42,11 @@ type write struct {
 	condition *uint64
 	// mayBeWritten reports that an earlier attempt has an unknown outcome.
 	mayBeWritten bool
+
+	// ifAllowed and partOfPermit are set by the options of these names.
+	ifAllowed, partOfPermit bool
+	// isAbandoned marks a lost permit, which is resent only to learn its leaf.
+	isAbandoned bool
 }
 
 func newWrite(method string, opts []SubmitOption) write {
@@ -56,16 +59,21 @@ func newWrite(method string, opts []SubmitOption) write {
 
 // unknown returns the error of a write that ended with err after an attempt that may have written.
 func (w write) unknown(err error) error {
-	if refusal, ok := err.(*RefusedError); ok && refusal.isOfContent() || isVerification(err) {
+	if refusal, ok := err.(*RefusedError); ok && refusal.isOfContent() {
 		return err
 	}
+	if isVerification(err) && !w.ifAllowed {
+		return err
+	}
+
 	w.mayBeWritten = true
 	return &UnknownOutcomeError{Records: len(w.records), Last: err, write: w}
 }
 
 // failed returns the error of a write that ended with err.
 func (w write) failed(err error) error {
-	if w.mayBeWritten {
+	// A permit must be repaired even if the response was not to be believed.
+	if w.mayBeWritten || w.ifAllowed && isVerification(err) {
 		return w.unknown(err)
 	}
 	return err
@@ -150,12 +158,15 @@ func resultsOf(outcomes []outcome, err error) ([]Result, error) {
 
 // submit runs a single write or a batch to its end.
 func (c *Client) submit(ctx context.Context, w write) ([]outcome, error) {
-	if err := c.pending.add(w.method); err != nil {
-		return nil, w.failed(err)
+	if !w.partOfPermit {
+		if err := c.pending.add(w.method); err != nil {
+			return nil, w.failed(err)
+		}
+		defer c.pending.done()
 	}
-	defer c.pending.done()
 	ctx, cancel := c.withDeadline(ctx)
 	defer cancel()
+
 	outcomes, err := c.send(ctx, &w)
 	if refusal, ok := err.(*RefusedError); ok && refusal.isOfTime() {
 		outcomes, err = c.sendMissing(ctx, &w, refusal)
@@ -163,9 +174,32 @@ func (c *Client) submit(ctx context.Context, w write) ([]outcome, error) {
 	if err != nil {
 		return nil, w.failed(err)
 	}
+
 	label(outcomes, w.records)
+	if w.ifAllowed {
+		return c.completePermit(ctx, w, outcomes)
+	}
 	c.complete(ctx, outcomes, w.commitOnly)
 	return outcomes, nil
+}
+
+// completePermit takes another bureau's acknowledgement only with a receipt. Without one the outcome is unknown, since
+// even the leaf may be false, and a repair would then correct a record that was served.
+func (c *Client) completePermit(ctx context.Context, w write, outcomes []outcome) ([]outcome, error) {
+	isTrusted := c.trusted.sent(outcomes[0].from)
+	c.complete(ctx, outcomes, w.commitOnly && isTrusted)
+
+	switch err := outcomes[0].err.(type) {
+	case nil, *RefusedError:
+		return outcomes, nil
+	case *NoReceiptError:
+		if isTrusted {
+			return outcomes, nil
+		}
+		return nil, w.unknown(err.Last)
+	default:
+		return nil, w.unknown(err)
+	}
 }
 
 // sendMissing recovers from a request ID that is too far from the ledger's time. The ledger accepts no more
@@ -175,8 +209,13 @@ func (c *Client) sendMissing(ctx context.Context, w *write, refusal *RefusedErro
 	if err != nil {
 		return nil, err
 	}
-	missing := write{method: w.method, commitOnly: w.commitOnly, condition: w.condition}
-	missing.id = missing.newRequestID(&c.clock)
+	if w.isAbandoned {
+		return outcomes, nil
+	}
+
+	missing := *w
+	missing.submission = submission{id: w.newRequestID(&c.clock)}
+	missing.mayBeWritten = false
 	for i, o := range outcomes {
 		if o.err != nil {
 			missing.records = append(missing.records, w.records[i])
@@ -210,14 +249,10 @@ func (c *Client) sendMissing(ctx context.Context, w *write, refusal *RefusedErro
 func (c *Client) send(ctx context.Context, w *write) (outcomes []outcome, err error) {
 	retrier := c.writing(w.method)
 	_, err = retrier.do(ctx, func(ctx context.Context, conn *transport.Conn) (err error) {
-		var admission []byte
-		if retrier.signs(conn) {
-			admission = c.sign(w.submission)
-		}
 		if w.method == methodSubmit {
-			outcomes, err = c.sendOne(ctx, conn, w, admission)
+			outcomes, err = c.sendOne(ctx, conn, w)
 		} else {
-			outcomes, err = c.sendBatch(ctx, conn, w, admission)
+			outcomes, err = c.sendBatch(ctx, conn, w)
 		}
 		return err
 	})
@@ -228,28 +263,11 @@ func (c *Client) send(ctx context.Context, w *write) (outcomes []outcome, err er
 	return outcomes, err
 }
 
-func (c *Client) sendOne(ctx context.Context, conn *transport.Conn, w *write, admission []byte) ([]outcome, error) {
-	request := &munimentv1.SubmitRequest{RequestId: w.id[:], Record: w.records[0].message(), Admission: admission}
-	if !w.commitOnly {
-		request.WaitFor = munimentv1.Level_LEVEL_COSIGNED
-		request.PinnedSize = c.pin.size()
-		request.TrustedEpoch = c.trustedEpoch
+func (c *Client) sendBatch(ctx context.Context, conn *transport.Conn, w *write) ([]outcome, error) {
+	request := &munimentv1.SubmitBatchRequest{RequestId: w.id[:]}
+	if c.signs(conn) {
+		request.Admission = c.sign(w.submission)
 	}
-	var response munimentv1.SubmitResponse
-	if err := c.invoke(ctx, conn, w.method, request, &response); err != nil {
-		return nil, err
-	}
-	c.offered.keep(response.Consistency)
-	o := c.acknowledged(origin{w.method, conn.Member.Address}, w.records[0], response.Submitted)
-	if !w.commitOnly && o.err == nil && !o.needsLookup && len(o.receipt) == 0 {
-		// The member may have been cut off after the commit. Asking it for the receipt would wait as long again.
-		conn.Member.Avoid(errNotCosigned)
-	}
-	return []outcome{o}, nil
-}
-
-func (c *Client) sendBatch(ctx context.Context, conn *transport.Conn, w *write, admission []byte) ([]outcome, error) {
-	request := &munimentv1.SubmitBatchRequest{RequestId: w.id[:], Admission: admission}
 	request.Records = make([]*munimentv1.NewRecord, len(w.records))
 	for i, record := range w.records {
 		request.Records[i] = record.message()

@@ -37,7 +37,7 @@ func (s *stream) exchange(ctx context.Context, conn *transport.Conn) error {
 	if err != nil {
 		return err
 	}
-	signs := s.retrier.signs(conn)
+	signs := s.client.signs(conn)
 	messages, responses := make(chan streamMessage), receiveAll[munimentv1.SubmitStreamResponse](callCtx, call, 0)
 	go s.client.sendMessages(callCtx, call, messages, signs)
 

@@ -231,8 +231,10 @@ func TestARecordWithoutAReceiptIsAnErrorThatHasItsLeaf(t *testing.T) {
 				cancel()
 				return hang(callCtx, called, response)
 			}
-			return rewrite("Submit", func(r *munimentv1.SubmitResponse) {
-				r.Submitted.Level, r.Submitted.Receipt = munimentv1.Level_LEVEL_COMMITTED, nil
+			return rewrite("Submit", func(r *munimentv1.SubmitEachResponse) {
+				if submitted := r.Results[0].GetSubmitted(); submitted != nil {
+					submitted.Level, submitted.Receipt = munimentv1.Level_LEVEL_COMMITTED, nil
+				}
 			})(callCtx, called, response)
 		})
 		_, err := write(ctx, client, records)

@@ -94,8 +94,8 @@ func TestOneChangedByteIsAVerificationErrorAndIsNotRetried(t *testing.T) {
 		part func(response []byte) []byte
 	}
 	changes := []change{
-		{"Submit", "Submit", "receipt", decoded(func(r *munimentv1.SubmitResponse) []byte {
-			return r.Submitted.Receipt
+		{"Submit", "Submit", "receipt", decoded(func(r *munimentv1.SubmitEachResponse) []byte {
+			return r.Results[0].GetSubmitted().GetReceipt()
 		})},
 		{"SubmitBatch", "GetReceipt", "receipt", receipt},
 		{"SubmitStream", "GetReceipt", "receipt", receipt},
@@ -154,10 +154,13 @@ func TestAWellFormedLieIsAVerificationError(t *testing.T) {
 		call, what string
 		intercept  interceptor
 	}{
-		{"Submit", "another record's leaf and receipt", rewrite("Submit", func(r *munimentv1.SubmitResponse) {
-			r.Submitted.LeafIndex, r.Submitted.Receipt = &other.Index, other.Text
-			r.Submitted.AcceptedAtMs = uint64(other.AcceptedAt.UnixMilli())
+		{"Submit", "another record's leaf and receipt", rewrite("Submit", func(r *munimentv1.SubmitEachResponse) {
+			if submitted := r.Results[0].GetSubmitted(); submitted != nil {
+				submitted.LeafIndex, submitted.Receipt = &other.Index, other.Text
+				submitted.AcceptedAtMs = uint64(other.AcceptedAt.UnixMilli())
+			}
 		})},
+		{"Submit", "no result", rewrite("Submit", func(r *munimentv1.SubmitEachResponse) { r.Results = nil })},
 		{"SubmitBatch", "no flags", rewrite("SubmitBatch", func(r *munimentv1.SubmitBatchResponse) {
 			r.Results[0].GetSubmitted().Verdict = &munimentv1.Verdict{}
 		})},

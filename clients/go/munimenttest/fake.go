@@ -22,7 +22,7 @@ import (
 
 var bodies = (*munimentv1.Record)(nil).ProtoReflect().Descriptor().Oneofs().ByName("body")
 
-// A Fake is a [muniment.SharingClient] for unit tests, which keeps records in memory and can be told to fail.
+// A Fake is a [muniment.PermitClient] for unit tests, which keeps records in memory and can be told to fail.
 // The zero value is an empty ledger. It is safe for concurrent use.
 //
 // It refuses what [muniment.Record.Validate] refuses. It has none of the ledger's rules, and does not recognise
@@ -47,7 +47,7 @@ type Fake struct {
 	closed    bool
 }
 
-var _ muniment.SharingClient = (*Fake)(nil)
+var _ muniment.PermitClient = (*Fake)(nil)
 
 // A fakeWrite has one result and one error for each record that has been judged.
 type fakeWrite struct {
@@ -156,6 +156,14 @@ func (f *Fake) Resume(ctx context.Context, unknown *muniment.UnknownOutcomeError
 	}
 	f.append(w)
 	return w.outcome()
+}
+
+// Permit is like [muniment.Client.Permit]. It is denied if Judge gives flags, or if LicenceStatus says that the licence
+// is not valid. After LoseNextResponse or WithholdNextReceipt, the correction is appended before Permit returns.
+func (f *Fake) Permit(
+	ctx context.Context, planned muniment.Record, opts ...muniment.SubmitOption,
+) (*muniment.Permit, error) {
+	return muniment.PermitFrom(ctx, f, planned, opts...)
 }
 
 // CheckAccess returns the flags that Judge gives. Every check is settled.
