@@ -28,10 +28,12 @@ type service struct {
 	record  muniment.Record
 	options []muniment.SubmitOption
 	serial  atomic.Uint64
+
+	asksForPermits bool
 }
 
 // callers is the program that crates/dev/demo/src/bench/library.rs describes.
-func callers(contextsFile, level string, contexts []string) error {
+func callers(contextsFile, mode string, contexts []string) error {
 	var (
 		group      sync.WaitGroup
 		isStopping atomic.Bool
@@ -45,7 +47,7 @@ func callers(contextsFile, level string, contexts []string) error {
 		if err != nil {
 			return err
 		}
-		s, err := openService(contextsFile, name, level)
+		s, err := openService(contextsFile, name, mode)
 		if err != nil {
 			return err
 		}
@@ -67,9 +69,9 @@ func callers(contextsFile, level string, contexts []string) error {
 	return errors.Join(err, failure, output.Flush())
 }
 
-func openService(contextsFile, name, level string) (*service, error) {
-	s := &service{name: name}
-	if level == "commit" {
+func openService(contextsFile, name, mode string) (*service, error) {
+	s := &service{name: name, asksForPermits: mode == "permit"}
+	if mode != "receipt" {
 		s.options = append(s.options, muniment.CommitOnly())
 	}
 	var message munimentv1.Record
@@ -84,6 +86,18 @@ func openService(contextsFile, name, level string) (*service, error) {
 	return s, err
 }
 
+func (s *service) write(record muniment.Record) (muniment.Result, error) {
+	if !s.asksForPermits {
+		return s.client.Submit(context.Background(), record, s.options...)
+	}
+
+	permit, err := s.client.Permit(context.Background(), record, s.options...)
+	if err != nil {
+		return muniment.Result{}, err
+	}
+	return permit.Result, nil
+}
+
 // work returns the lines of its calls.
 func (s *service) work(isStopping *atomic.Bool) ([]byte, error) {
 	var lines bytes.Buffer
@@ -92,7 +106,7 @@ func (s *service) work(isStopping *atomic.Bool) ([]byte, error) {
 		access.Exchange += "-" + strconv.FormatUint(s.serial.Add(1), 36)
 		record.Body = access
 		began := time.Now()
-		result, err := s.client.Submit(context.Background(), record, s.options...)
+		result, err := s.write(record)
 		if err != nil {
 			return nil, err
 		}

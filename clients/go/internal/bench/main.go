@@ -2,7 +2,7 @@
 //
 //	bench throughput CONTEXTS_FILE RECORDS
 //	bench verify TRUST_FILE RECEIPT_FILE
-//	bench callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS...
+//	bench callers CONTEXTS_FILE commit|receipt|permit CONTEXT=WORKERS...
 package main
 
 import (
@@ -16,7 +16,7 @@ import (
 )
 
 const usage = "usage: bench throughput CONTEXTS_FILE RECORDS | bench verify TRUST_FILE RECEIPT_FILE | " +
-	"bench callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS..."
+	"bench callers CONTEXTS_FILE commit|receipt|permit CONTEXT=WORKERS..."
 
 func main() {
 	log.SetFlags(0)

@@ -46,8 +46,12 @@ func (c command) run(ctx context.Context, client *muniment.Client) error {
 	case "single":
 		return c.report(client.Submit(ctx, c.access(0)))
 	case "revoke":
-		body := muniment.AuthorisationRevoked{Authorisation: c.number}
-		return c.report(client.Submit(ctx, muniment.Record{Actor: actor, Body: body}))
+		return c.report(client.Submit(ctx, revocation(c.number)))
+	case "crowd":
+		return c.crowd(ctx, client)
+	case "permits":
+		c.permits(ctx, client)
+		return nil
 	case "batch":
 		results, err := client.SubmitBatch(ctx, slices.Collect(c.accesses))
 		for i := 0; err == nil && i < len(results); i++ {
@@ -86,14 +90,23 @@ func (c command) accesses(yield func(muniment.Record) bool) {
 	}
 }
 
-func (c command) access(index uint64) muniment.Record {
-	record := muniment.Record{Actor: actor, Body: muniment.AccessExecuted{
+func revocation(leaf uint64) muniment.Record {
+	return muniment.Record{Actor: actor, Body: muniment.AuthorisationRevoked{Authorisation: leaf}}
+}
+
+// accessBody returns the access whose exchange ID ends with this suffix.
+func (c command) accessBody(suffix any) muniment.AccessExecuted {
+	return muniment.AccessExecuted{
 		Side:     muniment.SideProvider,
-		Exchange: fmt.Sprintf("%s-%d", c.tag, index),
+		Exchange: fmt.Sprintf("%s-%v", c.tag, suffix),
 		Provider: "org:provider",
 		Consumer: "org:consumer",
 		DataSet:  "dataset:scenarios",
-	}}
+	}
+}
+
+func (c command) access(index uint64) muniment.Record {
+	record := muniment.Record{Actor: actor, Body: c.accessBody(index)}
 	if c.verb == "numbered" {
 		record.Stream, record.Sequence, record.OccurredAt = c.tag, index, time.Now()
 	}
@@ -112,15 +125,23 @@ func ending(err error) string {
 	if err == nil {
 		return "ok"
 	}
-	class := "other"
-	if _, ok := errors.AsType[*muniment.UnknownOutcomeError](err); ok {
-		class = "unknown"
-	} else if errors.Is(err, muniment.ErrCertificateRefused) {
-		class = "certificate"
-	} else if errors.Is(err, muniment.ErrUnavailable) {
-		class = "unavailable"
-	} else if refusal, ok := errors.AsType[*muniment.RefusedError](err); ok {
-		class = string(refusal.Reason)
+	return fmt.Sprintf("%s %q", classOf(err), err)
+}
+
+func classOf(err error) string {
+	_, isUnknown := errors.AsType[*muniment.UnknownOutcomeError](err)
+	refusal, isRefused := errors.AsType[*muniment.RefusedError](err)
+
+	switch {
+	case isUnknown || errors.Is(err, muniment.ErrPermitLost):
+		return "unknown"
+	case errors.Is(err, muniment.ErrCertificateRefused):
+		return "certificate"
+	case errors.Is(err, muniment.ErrUnavailable):
+		return "unavailable"
+	case isRefused:
+		return string(refusal.Reason)
+	default:
+		return "other"
 	}
-	return fmt.Sprintf("%s %q", class, err)
 }
