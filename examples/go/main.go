@@ -85,7 +85,7 @@ func share(ctx context.Context, client *muniment.Client, dataSet string) error {
 	return nil
 }
 
-// access finds the grant for an access, checks the access, and records it. It returns the text of the receipt.
+// access records an access before it is served. It returns the text of the receipt.
 func access(ctx context.Context, client *muniment.Client, dataSet string) ([]byte, error) {
 	planned := muniment.Record{
 		Actor: muniment.Actor{System: "system:exchange-gateway"},
@@ -96,35 +96,22 @@ func access(ctx context.Context, client *muniment.Client, dataSet string) ([]byt
 			Consumer: consumer,
 			DataSet:  dataSet,
 			Items:    []string{"status"},
-			Outcome:  muniment.OutcomeSucceeded,
 			Rows:     1,
 		},
 	}
 
-	found, err := client.FindAuthorisation(ctx, planned)
-	if err != nil {
-		return nil, fmt.Errorf("find the grant: %w", err)
+	// The client finds the grant, and the ledger appends the record only if that grant allows it.
+	permit, err := client.Permit(ctx, planned)
+	if denied, ok := errors.AsType[*muniment.DeniedError](err); ok {
+		return nil, fmt.Errorf("the access is not allowed: %v", denied.Flags)
 	}
-
-	checked, err := muniment.CheckAndDate(ctx, client, found.Record)
-	if err != nil {
-		return nil, fmt.Errorf("check the access: %w", err)
-	}
-	if checked.Flags != 0 {
-		return nil, fmt.Errorf("the access is not allowed: %v", checked.Flags)
-	}
-	if checked.PurposeMissing {
-		return nil, errors.New("the grant limits purposes, but the access states none")
-	}
-	fmt.Println("the access breaks no rule")
-
-	// Serve the data here. The record has the time of its check, so a revocation meanwhile does not flag it.
-	result, err := client.Submit(ctx, checked.Record)
 	if err != nil {
 		return nil, fmt.Errorf("record the access: %w", err)
 	}
-	fmt.Printf("recorded the access as leaf %d, flags: %v\n", result.Leaf, result.Flags)
-	return result.Receipt.Text, nil
+	fmt.Printf("recorded the access as leaf %d, flags: %v\n", permit.Result.Leaf, permit.Result.Flags)
+
+	// Serve the data here. If that fails, call permit.NotServed.
+	return permit.Result.Receipt.Text, nil
 }
 
 // audit does what an auditor would do later, with only the trust file and the receipt.
