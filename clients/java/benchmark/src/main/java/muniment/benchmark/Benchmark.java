@@ -29,7 +29,7 @@ public final class Benchmark {
     } else {
       System.err.println(
           "usage: throughput CONTEXTS_FILE RECORDS | verify TRUST_FILE RECEIPT_FILE"
-              + " | callers CONTEXTS_FILE commit|receipt CONTEXT=WORKERS...");
+              + " | callers CONTEXTS_FILE commit|receipt|permit CONTEXT=WORKERS...");
       System.exit(2);
     }
   }

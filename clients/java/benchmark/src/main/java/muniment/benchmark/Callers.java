@@ -27,12 +27,12 @@ final class Callers {
   private static final int WARM_UP_CALLS = 20_000;
   private static final int CALLS_PER_VERIFICATION = 10;
 
-  private final Confirmation confirmation;
+  private final String mode;
   private final AtomicLong serial = new AtomicLong();
   private volatile boolean isStopping;
 
-  Callers(String level) {
-    confirmation = level.equals("commit") ? Confirmation.COMMIT : Confirmation.RECEIPT;
+  Callers(String mode) {
+    this.mode = mode;
   }
 
   void run(Path contextsFile, List<String> contexts)
@@ -44,7 +44,7 @@ final class Callers {
       for (String argument : contexts) {
         String[] parts = argument.split("=");
         Path file = contextsFile.resolveSibling(parts[0] + ".record");
-        Record record = Record.parseFrom(Files.readAllBytes(file));
+        Record record = template(file);
         MunimentClient client = MunimentClient.builder().context(contextsFile, parts[0]).build();
         clients.add(client);
         if (clients.size() == 1) {
@@ -66,13 +66,24 @@ final class Callers {
     }
   }
 
+  private Record template(Path file) throws IOException {
+    Record record = Record.parseFrom(Files.readAllBytes(file));
+    if (!mode.equals("permit")) {
+      return record;
+    }
+
+    Record.Builder planned = record.toBuilder().clearOccurredAt();
+    planned.getAccessExecutedBuilder().clearAuthorisation();
+    return planned.build();
+  }
+
   /**
    * Gets the library's code compiled, as it is in a service that has run for a while. Under the
    * load, the JVM's compiler would get too little of the shared cores to finish.
    */
   private void compile(MunimentClient client, Record template) throws InvalidEvidenceException {
     ReceiptVerifier verifier = ReceiptVerifier.of(client.trustFile());
-    long leaf = client.submit(LedgerRecord.fromMessage(template)).leaf();
+    long leaf = write(client, LedgerRecord.fromMessage(template)).leaf();
     for (int call = 0; call < WARM_UP_CALLS; call++) {
       Receipt receipt = client.receipt(leaf);
       if (call % CALLS_PER_VERIFICATION == 0) {
@@ -92,7 +103,7 @@ final class Callers {
           .setExchange(exchange + Long.toString(serial.incrementAndGet(), Character.MAX_RADIX));
       LedgerRecord record = LedgerRecord.fromMessage(message.build());
       long began = System.nanoTime();
-      Submitted result = client.submit(record, confirmation);
+      Submitted result = write(client, record);
       long micros = (System.nanoTime() - began) / 1000;
       if (result.verdict().bits() != 0) {
         throw new IllegalStateException("leaf " + result.leaf() + " has " + result.verdict());
@@ -101,5 +112,14 @@ final class Callers {
       lines.append(context).append(' ').append(ended).append(' ').append(micros).append('\n');
     }
     return lines.toString();
+  }
+
+  private Submitted write(MunimentClient client, LedgerRecord record) {
+    return switch (mode) {
+      case "commit" -> client.submit(record, Confirmation.COMMIT);
+      case "receipt" -> client.submit(record, Confirmation.RECEIPT);
+      case "permit" -> client.permit(record, Confirmation.COMMIT).submitted();
+      default -> throw new IllegalArgumentException("unknown mode " + mode);
+    };
   }
 }
