@@ -12,7 +12,7 @@
   <groupId>example.bureau</groupId>
   <artifactId>catalogue</artifactId>
   <version>1</version>
-  <description>A Spring Boot application that publishes data sets in a ledger.</description>
+  <description>A Spring Boot application that publishes data sets, and serves them with a permit.</description>
 
   <properties>
     <java.version>25</java.version>

@@ -6,11 +6,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
-import muniment.client.CheckedAccess;
 import muniment.client.MunimentClient;
-import muniment.client.Submitted;
+import muniment.client.Permit;
 import muniment.client.records.AccessExecuted;
-import muniment.client.records.AccessOutcome;
 import muniment.client.records.Actor;
 import muniment.client.records.AuthorisationGranted;
 import muniment.client.records.CataloguePublished;
@@ -26,8 +24,8 @@ import muniment.verifier.ReceiptVerifier;
 import muniment.verifier.TrustFile;
 
 /**
- * Hefei publishes a data set and grants it to Bozhou. Bozhou checks its access, records it, and
- * proves it.
+ * Hefei publishes a data set and grants it to Bozhou. It records Bozhou's access before it serves
+ * the data, and proves it.
  */
 public final class ShareData {
   private static final String HEFEI = "bureau:hefei";
@@ -46,11 +44,10 @@ public final class ShareData {
     String dataSet = "dataset:lawyers-" + Long.toString(System.currentTimeMillis(), 36);
 
     byte[] receiptFile;
-    try (MunimentClient hefei = MunimentClient.builder().context(contexts, "hefei").build();
-        MunimentClient bozhou = MunimentClient.builder().context(contexts, "bozhou").build()) {
+    try (MunimentClient hefei = MunimentClient.builder().context(contexts, "hefei").build()) {
       publish(hefei, dataSet);
       grant(hefei, dataSet);
-      receiptFile = access(bozhou, dataSet).toByteArray();
+      receiptFile = serve(hefei, dataSet).toByteArray();
     }
 
     // An auditor needs only the receipt and the trust file.
@@ -96,36 +93,26 @@ public final class ShareData {
     System.out.println("granted to " + BOZHOU + " as leaf " + leaf);
   }
 
-  private static Receipt access(MunimentClient bozhou, String dataSet) {
+  private static Receipt serve(MunimentClient hefei, String dataSet) {
     AccessExecuted access =
         AccessExecuted.builder()
-            .side(Side.CONSUMER)
+            .side(Side.PROVIDER)
             .exchange(UUID.randomUUID().toString())
             .provider(HEFEI)
             .consumer(BOZHOU)
             .dataSet(dataSet)
             .items(List.of("status", "firm"))
             .purpose("licence-check")
-            .outcome(AccessOutcome.SUCCEEDED)
             .rows(1)
             .build();
     LedgerRecord planned =
         LedgerRecord.builder(access).actor(Actor.ofSystem("system:exchange-gateway")).build();
 
-    LedgerRecord cited = bozhou.findAuthorisation(planned).record();
-    CheckedAccess checked = bozhou.checkAndDate(cited);
-    System.out.println("checked the access (unproven): " + checked.verdict());
-    if (!checked.isAllowed()) {
-      throw new IllegalStateException("the access is not authorised: " + checked.verdict());
-    }
-    if (checked.isPurposeMissing()) {
-      throw new IllegalStateException("the grant limits purposes, but the access states none");
-    }
+    // This throws a DeniedException if no grant allows the access.
+    Permit permit = hefei.permit(planned);
+    System.out.println("recorded the access as leaf " + permit.submitted().leaf());
 
-    // Read the data here. The record has the time of its check, so a revocation meanwhile does not
-    // flag it.
-    Submitted written = bozhou.submit(checked.record());
-    System.out.println("recorded the access as leaf " + written.leaf());
-    return written.receipt().orElseThrow();
+    // Serve the data here. If that fails before any has left, call permit.notServed(reason).
+    return permit.submitted().receipt().orElseThrow();
   }
 }

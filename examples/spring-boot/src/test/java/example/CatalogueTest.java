@@ -1,20 +1,29 @@
 package example;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import muniment.client.DeniedException;
 import muniment.client.FakeClient;
-import muniment.client.records.CataloguePublished;
+import muniment.client.records.AccessExecuted;
+import muniment.client.records.AccessOutcome;
+import muniment.verifier.Flag;
+import muniment.verifier.Verdict;
 import org.junit.jupiter.api.Test;
 
 class CatalogueTest {
   @Test
-  void publishingRecordsTheDataSet() {
+  void onlyAnAllowedAccessIsServedAndEachIsRecorded() {
     FakeClient ledger = new FakeClient();
+    Catalogue catalogue = new Catalogue(ledger);
 
-    new Catalogue(ledger).publish("dataset:lawyers");
+    assertThat(catalogue.firm("dataset:lawyers")).contains("Law Firm");
 
-    assertThat(ledger.records()).hasSize(1);
-    CataloguePublished entry = (CataloguePublished) ledger.records().get(0).body();
-    assertThat(entry.dataSet()).isEqualTo("dataset:lawyers");
+    ledger.judgeWith(record -> new Verdict(Flag.A09.mask()));
+    assertThatThrownBy(() -> catalogue.firm("dataset:lawyers")).isInstanceOf(DeniedException.class);
+
+    assertThat(ledger.records())
+        .extracting(record -> ((AccessExecuted) record.body()).outcome())
+        .containsExactly(AccessOutcome.SUCCEEDED, AccessOutcome.REFUSED);
   }
 }
