@@ -63,6 +63,8 @@ func (c *cluster) start(ctx context.Context, program, dir string) error {
 			"--peer-cert-file", certificate, "--peer-key-file", key,
 			// The default of 2 GiB could fill up.
 			"--quota-backend-bytes", "34359738368",
+			// Batches are as large as Muniment's.
+			"--max-txn-ops", "256",
 			"--log-level", "fatal")
 		process.Stderr = os.Stderr
 		process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

@@ -33,7 +33,7 @@ struct Load {
     name: &'static str,
     /// The library that makes the calls, or none for `muniment bench` itself.
     library: Option<Library>,
-    /// Callers and puts per call for etcd, whose transactions have at most 128 by default.
+    /// Callers and puts per call for etcd.
     etcd: [&'static str; 2],
     /// The figure that is compared, and its unit.
     figure: (&'static str, &'static str),
@@ -42,14 +42,14 @@ struct Load {
 const RATE: (&str, &str) = ("records_per_s", "records/s");
 const MEDIAN: (&str, &str) = ("p50_ms", "ms");
 const MIX: &str = "mix-256x8";
-const ETCD_BATCHES: [&str; 2] = ["8", "128"];
+const ETCD_BATCHES: [&str; 2] = ["8", "256"];
 const fn callers_64(title: &'static str, name: &'static str, library: Library) -> Load {
     Load { title, name, library: Some(library), etcd: ["64", "1"], figure: RATE }
 }
 const fn batches(title: &'static str, name: &'static str) -> Load {
     Load { title, name, library: None, etcd: ETCD_BATCHES, figure: RATE }
 }
-const LOADS: [Load; 9] = [
+const LOADS: [Load; 12] = [
     batches("Batches of the mix, 8 callers, Rust", MIX),
     batches("Plain batches, 8 callers, Rust", "batch-256x8"),
     Load {
@@ -61,10 +61,13 @@ const LOADS: [Load; 9] = [
     },
     callers_64("64 callers, committed, Go", "single-64", Library::Go),
     callers_64("64 callers, with receipts, Go", "cosigned-64", Library::Go),
+    callers_64("64 callers, permits, Go", "permit-64", Library::Go),
     callers_64("64 callers, committed, Rust", "single-64", Library::Rust),
     callers_64("64 callers, with receipts, Rust", "cosigned-64", Library::Rust),
+    callers_64("64 callers, permits, Rust", "permit-64", Library::Rust),
     callers_64("64 callers, committed, Java", "single-64", Library::Java),
     callers_64("64 callers, with receipts, Java", "cosigned-64", Library::Java),
+    callers_64("64 callers, permits, Java", "permit-64", Library::Java),
 ];
 /// The plot has the first loads.
 const PLOTTED: usize = 5;

@@ -38,17 +38,14 @@ async fn main() -> Outcome<()> {
         ["verify", trust, receipt] => {
             time_verification(&TrustFile::from_json(&fs::read(trust)?)?, &fs::read(receipt)?)
         }
-        ["callers", file, level, contexts @ ..] => {
-            let level = if *level == "commit" { Level::Committed } else { Level::Cosigned };
-            callers(Path::new(file), level, contexts).await
-        }
+        ["callers", file, mode, contexts @ ..] => callers(Path::new(file), mode, contexts).await,
         _ => {
             Err("usage: client_bench throughput CONTEXTS RECORDS | verify TRUST RECEIPT | callers ...".into())
         }
     }
 }
 
-async fn callers(file: &Path, level: Level, contexts: &[&str]) -> Outcome<()> {
+async fn callers(file: &Path, mode: &str, contexts: &[&str]) -> Outcome<()> {
     let (is_stopping, mut workers) = (Arc::new(AtomicBool::new(false)), tokio::task::JoinSet::new());
     for argument in contexts {
         let (name, count) = argument.split_once('=').ok_or("expected CONTEXT=WORKERS")?;
@@ -56,7 +53,13 @@ async fn callers(file: &Path, level: Level, contexts: &[&str]) -> Outcome<()> {
         let client = Client::from_context(file, Some(name))?;
         for worker in 0..count.parse()? {
             let caller = (name.to_owned(), worker);
-            workers.spawn(call(caller, client.clone(), record.clone(), level, Arc::clone(&is_stopping)));
+            workers.spawn(call(
+                caller,
+                client.clone(),
+                record.clone(),
+                mode.to_owned(),
+                Arc::clone(&is_stopping),
+            ));
         }
     }
     writeln!(io::stdout(), "ready")?;
@@ -71,7 +74,7 @@ async fn call(
     (context, worker): (String, u32),
     client: Client,
     template: v1::Record,
-    level: Level,
+    mode: String,
     is_stopping: Arc<AtomicBool>,
 ) -> Outcome<String> {
     let mut lines = String::new();
@@ -81,8 +84,13 @@ async fn call(
             write!(access.exchange, "-{worker:x}-{serial:x}")?;
         }
         let began = Instant::now();
-        record.occurred_at = Some(v1::Time::at(muniment_io::now()));
-        let written = client.submit(&client.prepare(record)?, level).await?;
+        let written = if mode == "permit" {
+            client.permit(record, Level::Committed).await?.submitted
+        } else {
+            record.occurred_at = Some(v1::Time::at(muniment_io::now()));
+            let level = if mode == "commit" { Level::Committed } else { Level::Cosigned };
+            client.submit(&client.prepare(record)?, level).await?
+        };
         if written.place.is_none_or(|place| place.verdict != Verdict::NONE) {
             return Err(format!("a record was flagged: {:?}", written.place).into());
         }

@@ -3,6 +3,7 @@
 //! prints.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::PathBuf;
@@ -10,15 +11,18 @@ use std::pin::pin;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use futures::future::{join_all, try_join_all};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use muniment_client::{Authority, Class, Client, Error, IdentityFiles, Options, StreamOptions, Submitted};
+use muniment_client::{
+    Authority, Class, Client, Error, IdentityFiles, Options, PermitError, StreamOptions, Submitted,
+};
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, LeafIndex, Reason, UnixMillis, v1};
+use muniment_core::{BureauNumber, Flag, LeafIndex, Reason, UnixMillis, v1};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use serde::Deserialize;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 /// The part of a contexts file that the runner writes. Its paths are absolute.
 #[derive(Deserialize)]
@@ -94,12 +98,9 @@ impl Command {
         let (client, leaf) = (&self.client, LeafIndex(self.number.into()));
         match action {
             "single" => self.submit(self.access(0)).await,
-            "revoke" => {
-                let authorisation = Some(v1::Leaf { index: leaf.0 });
-                let body =
-                    v1::AuthorisationRevoked { authorisation, effective_ms: now().0, ..Default::default() };
-                self.submit(record_of(Body::AuthorisationRevoked(body))).await
-            }
+            "crowd" => self.crowd().await,
+            "permits" => try_join_all((0..self.number).map(|caller| self.permits(caller))).await.map(drop),
+            "revoke" => self.submit(revocation(leaf)).await,
             "batch" => self.batch().await,
             "stream" | "numbered" => self.stream(action == "numbered").await,
             "read" => {
@@ -112,7 +113,55 @@ impl Command {
     }
 
     async fn submit(&self, record: v1::Record) -> Result<()> {
-        self.report(&self.client.submit(&self.client.prepare(record)?, Level::Cosigned).await?)
+        self.report(&self.write(record).await?)
+    }
+
+    async fn write(&self, record: v1::Record) -> Result<Submitted, Error> {
+        Box::pin(self.client.submit(&self.client.prepare(record)?, Level::Cosigned)).await
+    }
+
+    async fn crowd(&self) -> Result<()> {
+        let writers = join_all((0..self.number).map(|index| self.write(self.access(index))));
+        let cancelled = timeout(Duration::from_millis(1), self.write(self.access("cancelled")));
+        let (results, refused, _) =
+            tokio::join!(writers, self.write(revocation(LeafIndex(1 << 40))), cancelled);
+
+        let (written, mut failed): (Vec<_>, Vec<_>) = results.into_iter().partition(Result::is_ok);
+        failed.sort_by_key(|result| result.as_ref().is_err_and(|error| class(error) != "unknown"));
+        for result in failed.into_iter().chain(written) {
+            self.report(&result?)?;
+        }
+
+        let ending = refused.as_ref().map_or_else(class, |_| "ok".to_owned());
+        ensure!(
+            ["DECISION_REFUSED", "unknown", "unavailable"].contains(&&*ending),
+            "the revocation ended as {ending}"
+        );
+        Ok(())
+    }
+
+    /// One caller, who asks until it is denied.
+    async fn permits(&self, caller: u32) -> Result<()> {
+        for serial in (caller..).step_by(self.number.try_into()?) {
+            let mut planned = v1::Record { occurred_at: None, ..self.access(serial) };
+            if let Some(Body::AccessExecuted(access)) = &mut planned.body {
+                access.data_set = format!("dataset:permits-{}", self.rate);
+                access.rows = 1;
+            }
+
+            let exchange = format!("{}-{serial}", self.tag);
+            match Box::pin(self.client.permit(planned, Level::Cosigned)).await {
+                Ok(permit) => self.print(&format!("served {exchange} {}", permit.leaf))?,
+                Err(PermitError::Failed(error)) => {
+                    self.print(&format!("failed {exchange} {}", class(&error)))?
+                }
+                Err(PermitError::Denied(denial)) => {
+                    let flags = Vec::from_iter(denial.verdict.flags().map(Flag::code));
+                    return self.print(&format!("denied {exchange} {}", flags.join(",")));
+                }
+            }
+        }
+        Ok(())
     }
 
     async fn stream(&self, is_numbered: bool) -> Result<()> {
@@ -152,7 +201,7 @@ impl Command {
         self.print(&format!("leaf {}", submitted.place.context("a result has no leaf")?.leaf.0))
     }
 
-    fn access(&self, index: u32) -> v1::Record {
+    fn access(&self, index: impl Display) -> v1::Record {
         record_of(Body::AccessExecuted(v1::AccessExecuted {
             side: v1::Side::Provider.into(),
             exchange: format!("{}-{index}", self.tag),
@@ -166,6 +215,12 @@ impl Command {
     fn print(&self, text: &str) -> Result<()> {
         Ok(writeln!(io::stdout(), "{} {text}", self.tag)?)
     }
+}
+
+fn revocation(grant: LeafIndex) -> v1::Record {
+    let authorisation = Some(v1::Leaf { index: grant.0 });
+    let body = v1::AuthorisationRevoked { authorisation, effective_ms: now().0, ..Default::default() };
+    record_of(Body::AuthorisationRevoked(body))
 }
 
 fn record_of(body: Body) -> v1::Record {
@@ -183,12 +238,16 @@ fn now() -> UnixMillis {
 
 fn result_line(result: Result<()>) -> String {
     let Err(error) = result else { return "ok".to_owned() };
-    let class = match error.downcast_ref::<Error>() {
-        Some(error) if error.reason() == Some(Reason::OutcomeUnknown) => "unknown".to_owned(),
-        Some(Error::CertificateRefused { .. }) => "certificate".to_owned(),
-        Some(error) if error.class() == Class::Unavailable => "unavailable".to_owned(),
-        Some(Error::Refused(refusal)) => refusal.report.reason.to_string(),
-        _ => "other".to_owned(),
-    };
+    let class = error.downcast_ref().map_or_else(|| "other".to_owned(), class);
     format!("{class} {:?}", error.to_string())
+}
+
+fn class(error: &Error) -> String {
+    match error {
+        _ if error.reason() == Some(Reason::OutcomeUnknown) => "unknown".to_owned(),
+        Error::CertificateRefused { .. } => "certificate".to_owned(),
+        _ if error.class() == Class::Unavailable => "unavailable".to_owned(),
+        Error::Refused(refusal) => refusal.report.reason.to_string(),
+        _ => "other".to_owned(),
+    }
 }

@@ -161,7 +161,7 @@ class Bridge:
 
     `sources` is the configuration's `[sources.NAME]` tables. They may name the file `token`, which holds `TOKEN`, and
     the `files`, which are given by name and content. `listeners` has the further keys of each listener's table.
-    It has the `reporter` certificate of the bureau `context`, or without an intake the `checker` one.
+    It has the `reporter` certificate of the bureau `context`, or the `checker` one if it only checks.
     """
 
     def __init__(
@@ -178,7 +178,8 @@ class Bridge:
         self.config = self.home / "bridge.toml"
         self.process: subprocess.Popen[bytes] | None = None
         tables = {"internal": {}, **({"intake": {}} if listeners is None else listeners)}
-        self.ledger, self.context = ledger, f"{context}-{'reporter' if 'intake' in tables else 'checker'}"
+        writes = "intake" in tables or "permits" in tables
+        self.ledger, self.context = ledger, f"{context}-{'reporter' if writes else 'checker'}"
         self.addresses = ledger.reserve(self.home.name, *tables)
         settings = ['state = "state"']
         for name, keys in tables.items():

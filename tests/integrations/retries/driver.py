@@ -46,6 +46,10 @@ class Call:
         self.tag = tag
         self.verb = verb
         self.records = {"single": 1, "batch": number, "stream": number, "numbered": number}.get(verb, 0)
+        if verb == "crowd":
+            self.records = number
+        # For each word of `permits`, what follows each exchange ID.
+        self.permits: dict[str, dict[str, str]] = {"served": {}, "denied": {}, "failed": {}}
         self.leaves: list[int] = []
         # Seconds from the start of the call to each leaf, and to its end.
         self.times: list[float] = []
@@ -59,6 +63,9 @@ class Call:
         if word == "leaf":
             self.times.append(self.seconds)
             self.leaves.append(int(rest))
+        elif word in self.permits:
+            exchange, _, detail = rest.strip().partition(" ")
+            self.permits[word][exchange] = detail
         else:
             self.ending, self.message = word, rest
             self.ended.set()

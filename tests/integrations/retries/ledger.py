@@ -16,6 +16,8 @@ from relay import Relay
 _CLIENTS = itertools.count()
 # The libraries probe an avoided member with this method, in the background.
 _PROBE = "GetStatistics"
+# With the one that is refused and the one that cancels, these are 64 callers.
+CROWD = 62
 
 
 class Ledger(Cluster):
@@ -138,7 +140,9 @@ class Ledger(Cluster):
                     assert leaves == [call.leaves[index]], f"{found}, not at {call.leaves[index]}"
                 else:
                     assert len(leaves) <= (1 if call.ending == "unknown" else 0), found
-            assert call.leaves == sorted(call.leaves), f"the records of a {call.verb} are out of order"
+            assert len(written[f"{call.tag}-cancelled"]) <= 1, "a cancelled write is in the ledger twice"
+            is_in_order = call.verb == "crowd" or call.leaves == sorted(call.leaves)
+            assert is_in_order, f"the records of a {call.verb} are out of order"
 
 
 class Client:
@@ -188,6 +192,8 @@ class Client:
 
     def start(self, verb: str, number: int = 3, rate: int = 0) -> Call:
         """Starts a call. By default, a batch or a stream has three records, and a read is of leaf 3."""
+        if verb == "crowd":
+            number = CROWD
         self.calls.append(self.driver.start(self._contexts, verb, number, rate))
         return self.calls[-1]
 

@@ -11,17 +11,19 @@ from collections.abc import Callable, Generator
 from cluster import BUREAUS, run, wait_until
 from driver import Call, Driver
 from ledger import Client, Ledger
+from permit_callers import PermitCallers
 from proxy import Proxy
 
 Steps = Generator[Callable[[], object], None, str | None]
 Scenario = Callable[[Ledger, Driver], Steps]
 
-WRITES = ("single", "batch", "stream")
+WRITES = ("single", "crowd", "batch", "stream")
 VERBS = (*WRITES, "read")
 # The libraries' default.
 DEADLINE_S = 30
 # Longer than two rounds of probes, each a pause and a time-out of 2 s.
 PROBING_S = 9
+QUOTA = 1000
 
 
 def meet() -> None:
@@ -249,6 +251,7 @@ def rate_limited(ledger: Ledger, driver: Driver) -> Steps:
     with ledger.counting() as calls:
         wait_until("batches are limited", lambda: is_limited("batch"))
         wait_until("streams are limited", lambda: is_limited("numbered"))
+        client.do("crowd")
     assert set(calls) == {ledger.own}, f"the members answered {dict(calls)} calls"
     return None
 
@@ -290,10 +293,44 @@ def proxy_routes_by_name(ledger: Ledger, driver: Driver) -> Steps:
     return None
 
 
+def permits_fill_a_quota(ledger: Ledger, driver: Driver) -> Steps:
+    yield ledger.open
+    callers = PermitCallers(ledger, driver, QUOTA)
+    callers.start()
+    assert len(callers.finish("A09")) == QUOTA, "the quota was not served exactly"
+    assert not callers.call.permits["failed"], callers.call.permits["failed"]
+    return None
+
+
+def permits_under_faults(ledger: Ledger, driver: Driver) -> Steps:
+    yield ledger.open
+    limited, revoked = PermitCallers(ledger, driver, QUOTA), PermitCallers(ledger, driver, 100 * QUOTA)
+    yield meet
+    revoked.start()
+    revoked.wait_for_more()
+    yield meet
+    limited.start()
+    limited.wait_for_more()
+
+    yield ledger.kill_own
+    revoked.wait_for_more()
+    yield ledger.start_all
+    yield lambda: ledger.kill(ledger.others[0])
+    revocation = revoked.revoke()
+    yield ledger.start_all
+
+    served = limited.finish("A09")
+    assert len(served) <= QUOTA, f"{len(served)} rows were served"
+    assert max(revoked.finish("A03").values()) < revocation, "an access was served after the revocation"
+    failed = len(limited.call.permits["failed"]) + len(revoked.call.permits["failed"])
+    return f"{len(served)} of {QUOTA} rows were served, and {failed} calls failed"
+
+
 # The first runs alone. Then come the slowest, so that the others run beside them.
 _ALL: list[Scenario] = [
     all_members_up,
     no_majority,
+    permits_under_faults,
     own_follower_cut_off,
     own_leader_cut_off,
     answer_lost_for_good,
@@ -305,6 +342,7 @@ _ALL: list[Scenario] = [
     outside_certificate,
     proxy_routes_by_name,
     no_key_bound,
+    permits_fill_a_quota,
     answer_lost,
     record_refused,
     certificate_refused,

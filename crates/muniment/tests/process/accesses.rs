@@ -2,6 +2,7 @@
 
 mod corrected;
 mod onward;
+mod permits;
 mod unstated;
 
 use std::fs;

@@ -15,7 +15,6 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, ensure};
 use muniment_core::v1::Record;
-use muniment_proto::submission::Level;
 use prost::Message as _;
 
 use super::load::{Measured, Plan};
@@ -24,10 +23,18 @@ use super::records::Records;
 use super::resource_usage as cost;
 use crate::{Process, Processes};
 
+/// What the workers call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Call {
+    Commit,
+    Receipt,
+    Permit,
+}
+
 /// Runs this many workers at each member.
 pub(super) async fn run(
     plan: &Plan<'_>,
-    level: Level,
+    call: Call,
     workers: &BTreeMap<usize, usize>,
     processes: &Processes,
     leader: usize,
@@ -35,10 +42,14 @@ pub(super) async fn run(
     let (name, arguments): (&OsString, _) = plan.library.split_first().context("no program is named")?;
     let mut command = Command::new(name);
     command.args(arguments).arg("callers").arg(processes.dir().join("contexts.toml"));
-    command.arg(if level == Level::Cosigned { "receipt" } else { "commit" });
+    command.arg(match call {
+        Call::Commit => "commit",
+        Call::Receipt => "receipt",
+        Call::Permit => "permit",
+    });
     let context = |member: usize| &processes.nodes[member].code;
     for (&member, count) in workers {
-        let record = access(processes, member, plan.record_bytes).await?;
+        let record = access(processes, member, plan.record_bytes, call).await?;
         let file = processes.dir().join(format!("{}.record", context(member)));
         std::fs::write(&file, record.encode_to_vec()).with_context(|| format!("write {}", file.display()))?;
         command.arg(format!("{}={count}", context(member)));
@@ -74,14 +85,14 @@ fn parse(line: &str) -> Option<(&str, Duration, Duration)> {
     Some((context, time()?, time()?))
 }
 
-/// Makes a grant, and returns an access that cites it, as a service would pass it to its library.
-async fn access(processes: &Processes, member: usize, bytes: usize) -> anyhow::Result<Record> {
+/// Makes a grant, and returns an access under it, as a service would pass it to its library.
+async fn access(processes: &Processes, member: usize, bytes: usize, call: Call) -> anyhow::Result<Record> {
     let client = processes.client(member, &[member])?;
     let run = getrandom::u64()?;
     let records = Records::new(&client, &processes.nodes[member].region, bytes, run)?;
 
     let parties = Parties { own: format!("bureau:{}", processes.nodes[member].code), grantee: None };
     let mix = Mix::prepare(&client, Arc::new(records), run, parties, 1).await?;
-    let Record { region, actor, body, .. } = mix.access(0);
+    let Record { region, actor, body, .. } = if call == Call::Permit { mix.planned() } else { mix.access(0) };
     Ok(Record { region, actor, body, ..Record::default() })
 }

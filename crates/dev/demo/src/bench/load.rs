@@ -1,6 +1,6 @@
 //! The workloads. Each is a closed loop, with one outstanding call per worker.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, anyhow};
 use futures::StreamExt as _;
 use muniment_client::{Client, StreamOptions};
+use muniment_core::TreeSize;
 use muniment_proto::submission::Level;
 use serde::Serialize;
 use tokio::task::JoinSet;
@@ -26,12 +27,24 @@ const CONNECTIONS_MAX: usize = 8;
 enum Shape {
     /// One record a call.
     Single(Level),
+    /// One permit a call, at level `Committed`.
+    Permit,
     /// This many records a call, at level `Committed`.
     Batch(usize),
     /// The same, with the records of a [`Mix`] instead of accesses that cite nothing.
     Mix(usize, Variant),
     /// One stream, its records acknowledged one by one.
     Stream,
+}
+
+impl Shape {
+    const fn library_call(self) -> library::Call {
+        match self {
+            Self::Permit => library::Call::Permit,
+            Self::Single(Level::Cosigned) => library::Call::Receipt,
+            _ => library::Call::Commit,
+        }
+    }
 }
 
 /// How a mix differs from the usual one.
@@ -78,6 +91,7 @@ pub(super) const LOADS: &[Load] = &[
     Load { name: "cosigned-1", workers: 1, shape: RECEIPT, target: Target::Leader },
     Load { name: "single-64", workers: 64, shape: COMMIT, target: Target::Both },
     Load { name: "cosigned-64", workers: 64, shape: RECEIPT, target: Target::Both },
+    Load { name: "permit-64", workers: 64, shape: Shape::Permit, target: Target::Both },
     Load { name: "single-256", workers: 256, shape: COMMIT, target: Target::Both },
     Load { name: "batch-256x8", workers: 8, shape: Shape::Batch(256), target: Target::Leader },
     Load { name: "stream-1", workers: 1, shape: Shape::Stream, target: Target::Leader },
@@ -125,6 +139,9 @@ pub(super) struct Row {
     pub(super) written_ratio: f64,
     /// The most memory that a node has had since its start, in bytes.
     pub(super) peak_rss_bytes: u64,
+    /// If the calls got receipts, how many records shared a checkpoint.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) records_per_checkpoint: Option<f64>,
     /// With a round trip between the members, the calls at the leader.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) at_leader: Option<Latency>,
@@ -146,6 +163,7 @@ struct Caller {
 struct Samples {
     times: Vec<Duration>,
     records: u64,
+    checkpoints: BTreeSet<TreeSize>,
 }
 
 /// The period in which a workload is measured.
@@ -172,6 +190,8 @@ pub(super) struct Measured {
     pub(super) at_leader: Vec<Duration>,
     pub(super) at_followers: Vec<Duration>,
     pub(super) records: u64,
+    /// The checkpoints of the receipts that this process got.
+    pub(super) checkpoints: BTreeSet<TreeSize>,
     /// The members' usage and the load's CPU time, at the window's start and end.
     pub(super) before: (cost::Usage, Duration),
     pub(super) after: (cost::Usage, Duration),
@@ -187,16 +207,16 @@ pub(super) async fn run(
     let (worker_count, members) = load.workers_and_members(processes.len(), leader);
     let measured = match (load.shape, plan.library) {
         (_, []) => run_here(load, (worker_count, &members), processes, leader, plan).await,
-        (Shape::Single(level), _) => {
+        (Shape::Single(_) | Shape::Permit, _) => {
             let mut workers = BTreeMap::new();
             for member in members.iter().cycle().take(worker_count) {
                 *workers.entry(*member).or_default() += 1;
             }
-            library::run(plan, level, &workers, processes, leader).await
+            library::run(plan, load.shape.library_call(), &workers, processes, leader).await
         }
         _ => Err(anyhow!("--library runs only workloads of single records: choose some with --only")),
     };
-    let Measured { mut at_leader, mut at_followers, records, before, after } =
+    let Measured { mut at_leader, mut at_followers, records, checkpoints, before, after } =
         measured.with_context(|| format!("load {}", load.name))?;
 
     let mut all = [&at_leader[..], &at_followers].concat();
@@ -207,6 +227,7 @@ pub(super) async fn run(
     let nodes = as_f64(u64::try_from(processes.len()).unwrap_or(u64::MAX));
     let records_per_s = (as_f64(records) / plan.window.as_secs_f64()).round();
     let records = as_f64(records.max(1));
+    let checkpoints = u64::try_from(checkpoints.len())?;
     let written = as_f64(after.0.written.saturating_sub(before.0.written));
 
     Ok(Row {
@@ -221,6 +242,7 @@ pub(super) async fn run(
         load_cpu_us: tenths(after.1.saturating_sub(before.1).as_secs_f64() * 1e6 / records),
         written_ratio: tenths(written / nodes / records / as_f64(u64::try_from(plan.record_bytes)?)),
         peak_rss_bytes: cost::peak_rss(processes)?.into_iter().max().unwrap_or_default(),
+        records_per_checkpoint: (checkpoints > 0).then(|| tenths(records / as_f64(checkpoints))),
         at_leader: plan.round_trip.and_then(|round_trip| round_trip.latency(&at_leader)),
         at_followers: plan.round_trip.and_then(|round_trip| round_trip.latency(&at_followers)),
     })
@@ -256,6 +278,7 @@ async fn run_here(
         let (is_at_leader, samples) = done.context("a worker")??;
         if is_at_leader { &mut measured.at_leader } else { &mut measured.at_followers }.extend(samples.times);
         measured.records += samples.records;
+        measured.checkpoints.extend(samples.checkpoints);
     }
     Ok(measured)
 }
@@ -312,6 +335,7 @@ async fn callers(
                 let parties = Parties { grantee, ..parties };
                 Some(Mix::prepare(&client, Arc::clone(&records), run, parties, grants).await?)
             }
+            Shape::Permit => Some(Mix::prepare(&client, Arc::clone(&records), run, parties, 1).await?),
             Shape::Single(_) | Shape::Batch(_) | Shape::Stream => None,
         };
         callers.push(Caller { member, client, records, mix: mix.map(Arc::new) });
@@ -364,7 +388,14 @@ async fn work(shape: Shape, caller: Caller, span: Window) -> anyhow::Result<Samp
             Shape::Single(level) => {
                 let prepared = client.prepare(records.next())?;
                 let begun = Instant::now();
-                client.submit(&prepared, level).await?;
+                let receipt = client.submit(&prepared, level).await?.receipt.filter(|_| begun >= span.from);
+                samples.checkpoints.extend(receipt.map(|receipt| receipt.proven.checkpoint.size));
+                (begun, 1)
+            }
+            Shape::Permit => {
+                let planned = caller.mix.as_ref().context("a permit needs a grant")?.planned();
+                let begun = Instant::now();
+                Box::pin(client.permit(planned, Level::Committed)).await?;
                 (begun, 1)
             }
             Shape::Batch(size) | Shape::Mix(size, _) => {

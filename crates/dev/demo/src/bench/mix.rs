@@ -160,6 +160,15 @@ impl Mix {
         record
     }
 
+    /// An access as a service passes it for a permit: without a time or a citation.
+    pub(super) fn planned(&self) -> Record {
+        let mut record = Record { occurred_at: None, ..self.access(0) };
+        if let Some(Body::AccessExecuted(access)) = &mut record.body {
+            access.authorisation = None;
+        }
+        record
+    }
+
     fn with(&self, body: Body) -> Record {
         self.records.envelope(body, None)
     }

@@ -132,6 +132,12 @@ fn put_loads(text: &mut String, loads: &[Row]) {
             ),
         );
     }
+
+    for row in loads {
+        if let Some(records) = row.records_per_checkpoint {
+            line(text, format_args!("{}: {records:.1} records per checkpoint", row.name));
+        }
+    }
 }
 
 fn put_latencies(text: &mut String, loads: &[Row]) {

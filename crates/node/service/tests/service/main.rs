@@ -22,5 +22,6 @@ mod roles;
 mod scans;
 mod settled_checks;
 mod streams;
+mod submit_each;
 mod submits;
 mod synthetic;

@@ -1,6 +1,8 @@
 //! Rules version 6 stores nothing for a small access, and judges most uses of a licence by one object. Its results are
 //! those of version 5.
 
+use std::collections::BTreeSet;
+
 use muniment_core::batch::encode_batch;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{self, Record, Side, Time};
@@ -303,6 +305,7 @@ fn licence_step() -> impl Strategy<Value = Step> {
 struct Run {
     quota: Quota,
     written: Vec<(LeafIndex, Record)>,
+    corrections_of_rows: BTreeSet<LeafIndex>,
 }
 
 impl Run {
@@ -311,12 +314,27 @@ impl Run {
         let outcome = self.record(step).map(|record| {
             let outcome = self.quota.scene.submit(record.submitter, std::slice::from_ref(&record)).remove(0);
             if let Outcome::Appended { leaf, .. } = outcome {
-                self.written.push((leaf, record));
+                self.note(leaf, record);
             }
             describe(&outcome)
         });
 
         (outcome.unwrap_or_default(), self.quota.used())
+    }
+
+    /// Makes a record a target of later steps. Version 5 follows no correction of a correction but of one of the rows,
+    /// which `quotas.rs` tests for version 6.
+    fn note(&mut self, leaf: LeafIndex, record: Record) {
+        if let Some(Body::Corrected(corrected)) = &record.body {
+            let target = LeafIndex(corrected.target.unwrap().index);
+            let inherits_rows = corrected.field == "value" && self.corrections_of_rows.contains(&target);
+            if corrected.field != "rows" && !inherits_rows {
+                return;
+            }
+            self.corrections_of_rows.insert(leaf);
+        }
+
+        self.written.push((leaf, record));
     }
 
     fn record(&mut self, step: &Step) -> Option<Record> {
@@ -385,8 +403,11 @@ impl Run {
 }
 
 fn compare_versions(history: &[Step]) -> Result<(), TestCaseError> {
-    let [mut old, mut new] =
-        [5, 6].map(|rules| Run { quota: Quota::new(rules, QUOTA, ""), written: Vec::new() });
+    let [mut old, mut new] = [5, 6].map(|rules| Run {
+        quota: Quota::new(rules, QUOTA, ""),
+        written: Vec::new(),
+        corrections_of_rows: BTreeSet::new(),
+    });
 
     for (position, step) in history.iter().enumerate() {
         prop_assert_eq!(new.take(step), old.take(step), "step {}: {:?}", position, step);
