@@ -3,15 +3,24 @@ package muniment
 import (
 	"strings"
 	"sync"
+	"time"
 )
 
-const maxCachedGrants = 1024
+const (
+	maxCachedGrants = 1024
+	// Both sides of an exchange must cite the same grant, so each must soon notice a newer one.
+	grantLifetime = time.Second
+)
 
-// A grantCache remembers which grant the search found for each kind of access. An entry that is out of date does no
-// harm: the permit's condition fails, and the search is repeated.
+// A grantCache remembers for a moment which grant the search found for each kind of access.
 type grantCache struct {
 	mu     sync.Mutex
-	leaves map[grantKey]uint64
+	leaves map[grantKey]cachedGrant
+}
+
+type cachedGrant struct {
+	leaf    uint64
+	foundAt time.Time
 }
 
 type grantKey struct {
@@ -37,8 +46,8 @@ func (c *grantCache) get(access AccessExecuted) *uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if leaf, ok := c.leaves[key]; ok {
-		return &leaf
+	if cached, ok := c.leaves[key]; ok && time.Since(cached.foundAt) < grantLifetime {
+		return &cached.leaf
 	}
 	return nil
 }
@@ -55,7 +64,7 @@ func (c *grantCache) set(access AccessExecuted, leaf *uint64) {
 	}
 
 	if c.leaves == nil {
-		c.leaves = map[grantKey]uint64{}
+		c.leaves = map[grantKey]cachedGrant{}
 	}
 	if len(c.leaves) == maxCachedGrants {
 		for other := range c.leaves {
@@ -63,5 +72,5 @@ func (c *grantCache) set(access AccessExecuted, leaf *uint64) {
 			break
 		}
 	}
-	c.leaves[key] = *leaf
+	c.leaves[key] = cachedGrant{leaf: *leaf, foundAt: time.Now()}
 }

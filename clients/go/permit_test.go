@@ -180,7 +180,7 @@ func TestAPermitRemembersItsGrantUntilThatIsReplaced(t *testing.T) {
 		}
 		return err
 	}))
-	wantCited := func(grant uint64, wantSearches int64) {
+	wantCited := func(grant uint64) {
 		t.Helper()
 		permit := must(client.Permit(t.Context(), plan(body, "")))(t)
 		cited := permit.Record.Body.(muniment.AccessExecuted)
@@ -191,18 +191,23 @@ func TestAPermitRemembersItsGrantUntilThatIsReplaced(t *testing.T) {
 		if !citesGrant || !isDated || recorded.Outcome != muniment.OutcomeSucceeded {
 			t.Errorf("got %+v, recorded as %v, want grant %d", permit.Record, recorded, grant)
 		}
-		if searches.Load() != wantSearches {
-			t.Errorf("%d searches, want %d", searches.Load(), wantSearches)
-		}
 	}
 
-	wantCited(first, 1)
-	wantCited(first, 1)
+	const permits = 20
+	for range permits {
+		wantCited(first)
+	}
+	if searches.Load() >= permits {
+		t.Errorf("%d searches for %d permits", searches.Load(), permits)
+	}
 
 	revoke(t, first)
-	second := *grantAgain(t, client, body)
-	wantCited(second, 2)
-	wantCited(second, 2)
+	wantCited(*grantAgain(t, client, body))
+
+	// The second grant stays in force, so no refusal reveals the third.
+	third := *grantAgain(t, client, body)
+	time.Sleep(time.Second)
+	wantCited(third)
 
 	// A caller's own citation is never replaced.
 	body.Authorisation = &first

@@ -113,6 +113,8 @@ pub(crate) fn run(connection: &Connection, command: Command) -> anyhow::Result<E
             _ = tokio::signal::ctrl_c(), if !saves_on_interrupt => Ok(Exit::Interrupted),
         }
     });
+    // The command has been dropped, and with it any permit that it was waiting for.
+    runtime.block_on(client.finish_corrections());
     // A read of standard input can't be cancelled, and is not waited for.
     runtime.shutdown_background();
     if !writes_trust_file {

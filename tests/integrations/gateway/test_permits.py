@@ -97,6 +97,13 @@ class Permits(unittest.TestCase):
         self.assertEqual(self.post({"reason": "no data"}, f"/v1/permits/{permit['leaf']}/not-served")[0], 200)
         self.assertEqual(self.post(planned("dataset:a", purpose="care"))[0], 200)
 
+    def test_a_newer_grant_is_cited_although_the_older_stays_in_force(self):
+        older = self.grant("dataset:a")
+        self.assertEqual(self.post(planned("dataset:a"))[1]["authorisation"], older)
+
+        newer = self.ledger.grant("org:user", "dataset:a")
+        wait_until("it is cited", lambda: self.post(planned("dataset:a"))[1]["authorisation"] == newer)
+
     def test_the_record_of_a_caller_that_hangs_up_is_corrected(self):
         self.grant("dataset:a")
         record = planned("dataset:a")
@@ -112,6 +119,14 @@ class Permits(unittest.TestCase):
 
         self.ledger.start_all()
         wait_until("it is corrected", lambda: self.ledger.records(BUREAU, "--kind", "corrected"))
+        permits.check(self.ledger, BUREAU, "dataset:a", served)
+
+    def test_a_bridge_that_is_stopped_corrects_the_records_that_it_did_not_answer(self):
+        self.grant("dataset:a")
+        served, _ = self.start_callers("dataset:a")
+        self.wait_for_more(served)
+        self.bridge.stop()
+
         permits.check(self.ledger, BUREAU, "dataset:a", served)
 
     def test_bad_requests_write_nothing(self):

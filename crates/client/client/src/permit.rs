@@ -56,13 +56,13 @@ pub enum PermitError {
 /// What the permits of one client share.
 pub(crate) struct Permits {
     grants: Grants,
-    /// Bounds the corrections that run in the background.
-    corrections: Arc<Semaphore>,
+    /// Counts the permits that are under way or being corrected.
+    unsettled: Arc<Semaphore>,
 }
 
 impl Default for Permits {
     fn default() -> Self {
-        Self { grants: Grants::default(), corrections: Arc::new(Semaphore::new(unserved::TASKS_MAX)) }
+        Self { grants: Grants::default(), unsettled: Arc::new(Semaphore::new(unserved::UNSETTLED_MAX)) }
     }
 }
 
@@ -162,11 +162,13 @@ impl Client {
         self.correct_unserved(&record, leaf, reason).await
     }
 
-    /// Waits until no correction of a permit runs in the background, or for the client's deadline. Call it before the
-    /// process ends.
+    /// Waits until no permit is under way or being corrected, or for the client's deadline. Call it before the
+    /// process ends: the client and its clones give no further permits.
     pub async fn finish_corrections(&self) {
+        self.permits().unsettled.close();
+
         let finished = async {
-            while self.permits().corrections.available_permits() < unserved::TASKS_MAX {
+            while self.permits().unsettled.available_permits() < unserved::UNSETTLED_MAX {
                 sleep(POLL_INTERVAL).await;
             }
         };
@@ -195,7 +197,7 @@ impl Client {
             self.pins().check_writable()?;
         }
 
-        let unserved = Unserved::new(self, &prepared);
+        let unserved = Unserved::new(self, &prepared)?;
         let submitted = match self.submit(&prepared, wait_for).await {
             Ok(submitted) => submitted,
             Err(error) => {

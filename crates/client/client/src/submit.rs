@@ -100,7 +100,7 @@ impl Client {
         }
     }
 
-    async fn submit_once(&self, prepared: &Prepared, wait_for: Level) -> Result<Submitted, Error> {
+    pub(crate) async fn submit_once(&self, prepared: &Prepared, wait_for: Level) -> Result<Submitted, Error> {
         const CALL: &str = "Submit";
         let purpose = self.write_purpose(prepared.request_id);
         let reply = self
@@ -120,17 +120,16 @@ impl Client {
             return Box::pin(self.with_receipt(submitted, prepared.digest, wait_for)).await;
         };
 
-        let is_receipt_left_out = record.level == Level::Cosigned && record.receipt.is_empty();
-        let needs_proof = prepared.request_id.condition() == Some(Condition::Allowed)
-            && record.level == Level::Committed
-            && !self.caller().trusts(endpoint);
+        let is_cosigned = record.level == Level::Cosigned;
+        let is_permit = prepared.request_id.condition() == Some(Condition::Allowed);
+        let needs_proof = is_permit && !self.caller().trusts(endpoint);
 
-        if is_receipt_left_out || needs_proof {
-            submitted.level = Level::Committed;
-            submitted = Box::pin(self.with_receipt(submitted, prepared.digest, Level::Cosigned)).await?;
-        } else if record.level == Level::Cosigned {
+        if is_cosigned && !record.receipt.is_empty() {
             submitted.receipt =
                 Some(self.own_receipt(endpoint, prepared.digest, place, record.receipt).await?);
+        } else if is_cosigned || needs_proof {
+            submitted.level = Level::Committed;
+            submitted = Box::pin(self.with_receipt(submitted, prepared.digest, Level::Cosigned)).await?;
         }
 
         // Data is served on this result, so another bureau's word is not enough.

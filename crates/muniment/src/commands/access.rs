@@ -22,7 +22,8 @@ pub(crate) enum AccessCommand {
     /// caller's rows can come between. If the access is not allowed, the attempt is recorded as refused, and the exit
     /// code is 7. If you then serve nothing after all, run `muniment record not-served`.
     ///
-    /// It needs rules version 6.
+    /// In a script, give the data set's full code: another bureau's entry can make a title ambiguous. The command needs
+    /// rules version 6.
     Permit(permit::PermitArguments),
     /// Tell whether a grant covers an access, and which flags stand against it.
     ///

@@ -52,13 +52,10 @@ pub(super) async fn run(
         console::result(format_args!("{name} {address}"))?;
     }
 
-    let ended = tokio::select! {
+    tokio::select! {
         failed = bridge.wait() => Ok(failed.map(|()| Exit::Ok)?),
         _ = terminated.recv() => Ok(Exit::Ok),
-    };
-
-    client.finish_corrections().await;
-    ended
+    }
 }
 
 /// A file beside the configuration wins over a built-in mapping of that name.

@@ -41,7 +41,6 @@ pub(super) async fn request(client: &Client, planned: Record, output: OutputForm
         requested = Box::pin(client.permit(planned, Level::Cosigned)) => Some(requested),
         _ = tokio::signal::ctrl_c() => None,
     };
-    client.finish_corrections().await;
 
     match requested {
         Some(Ok(permit)) => print_permit(&permit, output).map(|()| Exit::Ok),

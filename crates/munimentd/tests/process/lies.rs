@@ -2,8 +2,10 @@
 
 use bytes::Bytes;
 use futures::StreamExt as _;
-use muniment_client::{Class, Client, Error, ListOptions, Options, WatchOptions};
+use muniment_client::{Class, Client, Error, ListOptions, Options, RetryPolicy, WatchOptions};
 use muniment_core::LeafIndex;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Leaf, Record};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
@@ -338,5 +340,37 @@ async fn a_proxy_that_drops_a_record_or_a_page_or_alters_the_question_is_caught(
             error.class() == Class::Tampered && error.to_string().contains(expected),
             "{expected}: {error}"
         );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_bureau_s_word_gives_no_permit() {
+    let ledger = Ledger::bootstrap().await;
+
+    for level in [v1::Level::Committed, v1::Level::Cosigned] {
+        let lie = move |intercepted: Intercepted<'_>| {
+            if let Intercepted::Submit(response) = intercepted {
+                let invented = v1::SubmittedRecord {
+                    leaf_index: Some(1 << 40),
+                    verdict: Some(v1::Verdict::default()),
+                    accepted_at_ms: muniment_io::now().0,
+                    level: level.into(),
+                    compared: true,
+                    ..Default::default()
+                };
+                response.results[0].result = Some(ItemResult::Submitted(invented));
+            }
+        };
+        let endpoints = vec![liar(&ledger, lie).await];
+        let options = Options { endpoints, state_dir: None, retry: RetryPolicy::ONCE, ..ledger.options(1) };
+        let client = Client::new(&options).expect("the options hold");
+
+        let mut planned = Record { occurred_at: None, ..ledger.access(&client, 1) };
+        if let Some(Body::AccessExecuted(access)) = &mut planned.body {
+            access.authorisation = Some(Leaf { index: 0 });
+        }
+
+        let refused = client.permit(planned, Level::Cosigned).await.expect_err("no receipt proves it");
+        assert!(refused.to_string().contains("gave no receipt"), "{refused}");
     }
 }

@@ -1,7 +1,7 @@
 //! The one correction that a `reporter` may submit: that it did not serve what it had recorded.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{LeafIndex, Reason, Stub, not_served, v1};
+use muniment_core::{LeafIndex, Reason, Stub, not_served, record, v1};
 use muniment_peer::tls::Role;
 use muniment_proto::field_error::FieldError;
 
@@ -28,7 +28,9 @@ pub(crate) fn is_by_reporter(
         return Err(FieldError::new(Reason::MemberNotCaughtUp, "record.corrected.target", detail));
     };
 
-    Ok(stub.kind == kind.number() && not_served::may_be_permit(&stub, caller.bureau))
+    // Whoever reads the report must be able to read this.
+    let is_as_visible = record::is_confidential(record) == stub.confidential;
+    Ok(is_as_visible && stub.kind == kind.number() && not_served::may_be_permit(&stub, caller.bureau))
 }
 
 fn stub(service: &Service, leaf: LeafIndex) -> Option<Stub> {

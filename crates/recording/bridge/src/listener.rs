@@ -14,6 +14,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use crate::secrets::TlsIdentity;
@@ -59,9 +60,10 @@ pub(crate) fn text(status: StatusCode, line: &str) -> Response {
     respond(status, "text/plain; charset=utf-8", format!("{line}\n"))
 }
 
-/// Serves until it is dropped.
+/// Serves until it is dropped, which also ends its connections.
 pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsIdentity>, handler: Arc<impl Handler>) {
     let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+    let mut connections = JoinSet::new();
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(REQUEST_TIMEOUT).max_buf_size(BUFFER_BYTES);
 
@@ -84,7 +86,8 @@ pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsIdentity>, handl
             async { Ok::<_, Infallible>(response.await) }
         });
 
-        tokio::spawn(async move {
+        while connections.try_join_next().is_some() {}
+        connections.spawn(async move {
             // A failed connection concerns only its client, which sees the failure itself.
             match acceptor {
                 None => drop(server.serve_connection(TokioIo::new(stream), service).await),

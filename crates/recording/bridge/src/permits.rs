@@ -133,7 +133,8 @@ fn parse_record(body: &[u8]) -> Result<Record, Failure> {
     });
     let no_schema = || Failure::new(StatusCode::INTERNAL_SERVER_ERROR, "failed", "this build has no schema");
 
-    let mut reader = serde_json::Deserializer::from_slice(body);
+    let mut reader =
+        serde_json::Deserializer::from_slice(body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(body));
     let message = DynamicMessage::deserialize(RECORD.clone().ok_or_else(no_schema)?, &mut reader)
         .map_err(Failure::invalid)?;
     reader.end().map_err(Failure::invalid)?;

@@ -20,6 +20,7 @@ pub(crate) use v1::proposal::digest as proposal_digest;
 pub use v2::{V2, draft_invitation};
 pub use v3::V3;
 pub use v4::V4;
+pub(crate) use v4::quota::escapes_quota;
 pub(crate) use v4::repeats::{is_copy, is_imported};
 pub use v5::V5;
 pub use v5::licence::LICENCE_HOLDERS_MAX;

@@ -1,6 +1,7 @@
-//! Remembers which grant each sort of access cites. The ledger judges every citation, so an outdated one costs only time.
+//! Remembers for a moment which grant each sort of access cites.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use muniment_core::LeafIndex;
 use muniment_core::v1::record::Body;
@@ -12,6 +13,8 @@ use crate::client::Client;
 use crate::error::Error;
 
 const REMEMBERED_MAX: usize = 1_024;
+/// Both sides of an exchange must cite the same grant, so each must soon notice a newer one.
+const REMEMBERED_FOR: Duration = Duration::from_secs(1);
 
 /// What the choice of an access's grant depends on.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,11 +44,12 @@ impl Search {
 }
 
 #[derive(Default)]
-pub(super) struct Grants(Mutex<BTreeMap<Search, LeafIndex>>);
+pub(super) struct Grants(Mutex<BTreeMap<Search, (LeafIndex, Instant)>>);
 
 impl Grants {
     pub(super) fn get(&self, search: &Search) -> Option<LeafIndex> {
-        self.0.lock().get(search).copied()
+        let (grant, found_at) = *self.0.lock().get(search)?;
+        (found_at.elapsed() < REMEMBERED_FOR).then_some(grant)
     }
 
     fn set(&self, search: &Search, grant: Option<LeafIndex>) {
@@ -56,7 +60,7 @@ impl Grants {
             if grants.len() == REMEMBERED_MAX {
                 grants.clear();
             }
-            grants.insert(search.clone(), grant);
+            grants.insert(search.clone(), (grant, Instant::now()));
         }
     }
 }

@@ -3,18 +3,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use muniment_core::{Reason, record};
+use muniment_core::{LeafIndex, Reason, record};
 use muniment_proto::error_code::{Written, written_of};
+use muniment_proto::header::Freshness;
+use muniment_proto::record_filter::RecordName;
 use muniment_proto::submission::Level;
 use tokio::runtime::Handle;
+use tokio::sync::{OwnedSemaphorePermit, TryAcquireError};
 use tokio::time::{sleep, timeout};
 
 use crate::client::Client;
 use crate::error::{Class, Error};
 use crate::prepared::Prepared;
 
-/// The most corrections in the background.
-pub(super) const TASKS_MAX: usize = 4_096;
+/// The most permits that are under way or being corrected.
+pub(super) const UNSETTLED_MAX: usize = 16_384;
 const PATIENCE: Duration = Duration::from_mins(10);
 const PAUSE: Duration = Duration::from_secs(1);
 const REASON: &str = "the service got no permit";
@@ -22,17 +25,29 @@ const REASON: &str = "the service got no permit";
 /// A submission that is under way. If this is dropped, a background task finds its outcome and corrects it.
 pub(super) struct Unserved<'a> {
     client: &'a Client,
-    prepared: Option<&'a Prepared>,
+    prepared: &'a Prepared,
+    slot: Option<OwnedSemaphorePermit>,
 }
 
 impl<'a> Unserved<'a> {
-    pub(super) const fn new(client: &'a Client, prepared: &'a Prepared) -> Self {
-        Self { client, prepared: Some(prepared) }
+    /// Fails if the record could not be corrected later.
+    pub(super) fn new(client: &'a Client, prepared: &'a Prepared) -> Result<Self, Error> {
+        let slot = Arc::clone(&client.permits().unsettled).try_acquire_owned().map_err(|error| {
+            let last = match error {
+                TryAcquireError::Closed => "the client is ending".to_owned(),
+                TryAcquireError::NoPermits => {
+                    format!("{UNSETTLED_MAX} earlier permits still wait for their outcomes")
+                }
+            };
+            Error::Unreachable { call: "Submit", waited: Duration::ZERO, last }
+        })?;
+
+        Ok(Self { client, prepared, slot: Some(slot) })
     }
 
     /// Nothing is left to correct.
     pub(super) fn dismiss(mut self) {
-        self.prepared = None;
+        self.slot = None;
     }
 
     pub(super) fn end_with(self, error: &Error) {
@@ -57,11 +72,11 @@ fn is_unwritten(error: &Error) -> bool {
 
 impl Drop for Unserved<'_> {
     fn drop(&mut self) {
-        let Some(prepared) = self.prepared.cloned() else { return };
+        let Some(slot) = self.slot.take() else { return };
         let client = self.client.clone();
+        let prepared = self.prepared.clone();
 
-        let slot = Arc::clone(&client.permits().corrections).try_acquire_owned();
-        let (Ok(runtime), Ok(slot)) = (Handle::try_current(), slot) else {
+        let Ok(runtime) = Handle::try_current() else {
             return tracing::warn!(digest = %prepared.digest, "cannot correct a record that was not served");
         };
 
@@ -79,16 +94,31 @@ impl Drop for Unserved<'_> {
     }
 }
 
-/// Only a resend can settle the outcome: a lookup could miss an attempt that is still on its way.
 async fn correct(client: &Client, prepared: &Prepared) -> Result<(), Error> {
-    let submitted = match until_available(|| client.submit(prepared, Level::Committed)).await {
-        Err(error) if error.reason() == Some(Reason::ConditionFailed) => return Ok(()),
-        submitted => submitted?,
-    };
-    let Some(place) = submitted.place else { return Ok(()) };
+    let Some(leaf) = until_available(|| settle(client, prepared)).await? else { return Ok(()) };
 
     let record = record::decode(&prepared.record.bytes, None)?;
-    until_available(|| client.correct_unserved(&record, place.leaf, REASON)).await.map(drop)
+    until_available(|| client.correct_unserved(&record, leaf, REASON)).await.map(drop)
+}
+
+/// The record's leaf, if it is in the ledger. Until its request ID expires, only a resend can tell: a lookup could miss an
+/// attempt that is still on its way.
+async fn settle(client: &Client, prepared: &Prepared) -> Result<Option<LeafIndex>, Error> {
+    let refused = match client.submit_once(prepared, Level::Committed).await {
+        Ok(submitted) => return Ok(submitted.place.map(|place| place.leaf)),
+        Err(error) => error,
+    };
+
+    match refused.reason() {
+        Some(Reason::ConditionFailed) => Ok(None),
+        Some(Reason::Expired | Reason::ClientClock) => {
+            match client.get(RecordName::Digest(prepared.digest), Freshness::Linearizable).await {
+                Err(error) if error.reason() == Some(Reason::NotFound) => Ok(None),
+                found => Ok(Some(found?.leaf)),
+            }
+        }
+        _ => Err(refused),
+    }
 }
 
 async fn until_available<T, F: Future<Output = Result<T, Error>>>(call: impl Fn() -> F) -> Result<T, Error> {

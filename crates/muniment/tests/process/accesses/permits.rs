@@ -47,6 +47,15 @@ fn a_denied_access_is_only_an_attempt() {
 }
 
 #[test]
+fn a_consumer_s_denied_access_demands_no_report_from_the_provider() {
+    let scene = Scene::start();
+
+    let denial = scene.denied("bozhou", &format!("{PERMIT} --exchange one --rows 101"));
+    let attempt = scene.json("bozhou", &format!("record get {}", denial["leaf"]));
+    assert_eq!(attempt["record"]["access_executed"]["outcome"], "OUTCOME_FAILED");
+}
+
+#[test]
 fn an_unknown_licence_gets_no_permit_and_is_recorded_as_only_checked() {
     let scene = Scene::start();
 

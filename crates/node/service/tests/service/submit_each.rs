@@ -102,6 +102,14 @@ async fn a_reporter_corrects_only_its_bureau_s_unflagged_report_and_only_as_not_
     for body in [of_another, of_flagged, other_value] {
         assert_eq!(reason(reporter.submit(request(body)).await), "NOT_PERMITTED");
     }
+    let hidden = records::Record {
+        actor: used(1).actor,
+        visibility: records::Visibility::Hidden.into(),
+        supervisor: 3,
+        ..of(&ledger_id, 1, Body::Corrected(own.clone()))
+    };
+    assert_eq!(reason(reporter.submit(submit(&hidden)).await), "NOT_PERMITTED");
+
     reporter.submit(request(Body::Corrected(own))).await.unwrap();
     cluster.stop().await;
 }

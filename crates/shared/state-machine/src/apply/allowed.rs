@@ -10,6 +10,7 @@ use crate::applied::Rejection;
 use crate::check_access::check;
 use crate::judge::Candidate;
 use crate::may_read::may_read_grant;
+use crate::rules::escapes_quota;
 use crate::state::LedgerState;
 use crate::state::entities::Authorisation;
 use crate::state::period::Period;
@@ -25,10 +26,22 @@ pub(super) fn check_allowed(state: &LedgerState, candidate: &Candidate<'_>) -> R
         );
     }
 
+    if candidate.record.historic {
+        return refuse(
+            Reason::InvalidRequest,
+            "is historic, so it cannot be allowed now: leave `historic` out",
+        );
+    }
+
     // Otherwise anyone could learn a grant's terms from the outcomes.
     let grant = cited(candidate.record).and_then(|leaf| state.get::<Authorisation>(&leaf));
     if grant.is_some_and(|grant| !may_read_grant(grant, candidate.submitter, state)) {
         return refuse(Reason::NotPermitted, "cites an authorisation to which its bureau is not a party");
+    }
+
+    if grant.is_some_and(|grant| escapes_quota(state, candidate, grant)) {
+        let detail = "states a side for which its bureau does not act, so the quota would not count it: state your own side";
+        return refuse(Reason::NotPermitted, detail);
     }
 
     let claimed = Candidate { side: None, ..candidate.clone() };

@@ -89,6 +89,22 @@ fn a_stranger_learns_nothing_and_other_kinds_and_older_rules_take_no_condition()
 }
 
 #[test]
+fn under_a_quota_only_a_side_that_counts_is_allowed() {
+    for (quota_rows, expected) in [(100, "NOT_PERMITTED"), (0, APPENDED)] {
+        let mut quota = Quota::new(6, quota_rows, "");
+
+        for (bureau, side) in [(BOZHOU, Side::Provider), (HEFEI, Side::Consumer)] {
+            let record = quota.scene.record(bureau, quota.access(side, "a", 1));
+            assert_eq!(submit(&mut quota.scene, &[record]), [expected], "{side:?}");
+        }
+
+        let own = quota.scene.record(BOZHOU, quota.access(Side::Consumer, "a", 1));
+        let historic = Record { historic: true, ..own.clone() };
+        assert_eq!(submit(&mut quota.scene, &[historic, own]), ["INVALID_REQUEST", APPENDED]);
+    }
+}
+
+#[test]
 fn a_licence_must_be_valid_and_not_only_unflagged() {
     let mut scene = Quota::new(6, 100, "").scene;
     let used = |scene: &mut Scene, consent_digest: Vec<u8>| {

@@ -5,7 +5,7 @@ use muniment_core::{BureauNumber, LeafIndex, RulesVersion, v1};
 
 use super::edit::{Edit, Target};
 use crate::judge::{Candidate, Effects};
-use crate::rules::v2::transfer::Transfer;
+use crate::rules::v2::transfer::{Transfer, is_onward};
 use crate::state::LedgerState;
 use crate::state::counted::{CountedReport, CountedSide, CountingStart, ExchangeRows, QuotaRows};
 use crate::state::entities::Authorisation;
@@ -123,6 +123,17 @@ pub(in crate::rules) fn uses_side(
         Some(owner) => owner == bureau,
         None => is_grantor || known.applicant == Some(bureau),
     }
+}
+
+/// Whether a report takes rows from a grant with a quota, but its submitter's reports do not count for that side.
+pub(crate) fn escapes_quota(state: &LedgerState, candidate: &Candidate<'_>, known: &Authorisation) -> bool {
+    let Some(transfer) = Transfer::of(candidate.body) else { return false };
+    let has_quota = known.versions.last().is_some_and(|newest| newest.quota_rows > 0);
+    let is_consumer = transfer.side == v1::Side::Consumer;
+
+    has_quota
+        && !is_onward(state, known, transfer.provider)
+        && !uses_side(state, known, is_consumer, candidate.submitter)
 }
 
 /// Whether a bureau reports for a side of a grant, or for its processor.

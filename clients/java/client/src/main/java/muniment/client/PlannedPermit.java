@@ -6,6 +6,7 @@ import muniment.client.PlannedAccess.Judged;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass.Outcome;
 import muniment.v1.RecordOuterClass.Record;
+import muniment.v1.RecordOuterClass.Side;
 
 /**
  * One call of {@link LedgerClient#permit}, for the real client and the fake. "Permits" in {@code
@@ -149,9 +150,12 @@ final class PlannedPermit {
 
   private static LedgerRecord asRefused(LedgerRecord access) {
     Record.Builder changed = access.toMessage().toBuilder();
+    // A consumer never asks the provider, from which a refusal would demand a report too.
+    boolean isConsumer = changed.getAccessExecuted().getSide() == Side.SIDE_CONSUMER;
+
     changed
         .getAccessExecutedBuilder()
-        .setOutcome(Outcome.OUTCOME_REFUSED)
+        .setOutcome(isConsumer ? Outcome.OUTCOME_FAILED : Outcome.OUTCOME_REFUSED)
         .clearRows()
         .clearSubjects()
         .clearResponseDigest()

@@ -1,5 +1,6 @@
 package muniment.client;
 
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.OptionalLong;
@@ -7,12 +8,14 @@ import java.util.SequencedMap;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass.AccessExecuted;
 
-/**
- * The grants that covered recent permits, which saves most searches. A stale entry does no harm,
- * because the ledger judges every permit. Thread-safe.
- */
+/** The grants that covered recent permits, which saves most searches. Thread-safe. */
 final class RememberedGrants {
   private static final int ENTRIES_MAX = 1024;
+
+  /** Both sides of an exchange must cite the same grant, so each must soon notice a newer one. */
+  private static final long LIFETIME_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private record Found(long leaf, long atNanos) {}
 
   /** What a grant is remembered for. */
   private record Use(
@@ -35,11 +38,12 @@ final class RememberedGrants {
   }
 
   /** In the order of their last use. */
-  private final SequencedMap<Use, Long> leaves = new LinkedHashMap<>(16, 0.75f, true);
+  private final SequencedMap<Use, Found> leaves = new LinkedHashMap<>(16, 0.75f, true);
 
   synchronized OptionalLong of(LedgerRecord access) {
-    Long leaf = leaves.get(Use.of(access));
-    return leaf == null ? OptionalLong.empty() : OptionalLong.of(leaf);
+    Found found = leaves.get(Use.of(access));
+    boolean isFresh = found != null && System.nanoTime() - found.atNanos() < LIFETIME_NANOS;
+    return isFresh ? OptionalLong.of(found.leaf()) : OptionalLong.empty();
   }
 
   /** Keeps the grant that a search found, or forgets the old one if none covers the access. */
@@ -50,7 +54,7 @@ final class RememberedGrants {
       return;
     }
 
-    leaves.put(use, found.closest().orElseThrow());
+    leaves.put(use, new Found(found.closest().orElseThrow(), System.nanoTime()));
     if (leaves.size() > ENTRIES_MAX) {
       leaves.pollFirstEntry();
     }

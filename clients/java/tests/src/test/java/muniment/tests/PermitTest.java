@@ -117,15 +117,21 @@ final class PermitTest extends OneLedger {
   }
 
   @Test
-  void aRememberedGrantSavesTheSearchUntilItIsStale() {
-    client.permit(grant.access(1));
-    assertCites(grant, client.permitAsync(grant.access(1)).join());
-    assertEquals(1, proxy.calls("FindAuthorisation"));
+  void aRememberedGrantSavesTheSearchUntilItIsStale() throws InterruptedException {
+    for (int permits = 0; permits < QUOTA_ROWS; permits++) {
+      assertCites(grant, client.permitAsync(grant.access(1)).join());
+    }
+    assertTrue(proxy.calls("FindAuthorisation") < QUOTA_ROWS);
     assertEquals(0, proxy.calls("CheckAccess"));
 
     grant.revoke(direct);
     Grant successor = Grant.give(direct, grant.dataSet(), QUOTA_ROWS);
     assertCites(successor, client.permit(grant.access(1)));
+
+    // The successor stays in force, so no refusal reveals the third grant.
+    Grant third = Grant.give(direct, grant.dataSet(), QUOTA_ROWS);
+    Thread.sleep(1000);
+    assertCites(third, client.permit(grant.access(1)));
 
     LedgerRecord citing = Grant.plan(grant.accessBody(1).authorisation(grant.leaf()));
     assertThrows(DeniedException.class, () -> client.permit(citing), "the citation stays");
