@@ -10,6 +10,8 @@ const (
 	maxCachedGrants = 1024
 	// Both sides of an exchange must cite the same grant, so each must soon notice a newer one.
 	grantLifetime = time.Second
+	// Only the own nodes search, and a client with a bound key must get permits while they are down.
+	refreshPatience = time.Second
 )
 
 // A grantCache remembers for a moment which grant the search found for each kind of access.
@@ -40,16 +42,16 @@ func grantKeyOf(access AccessExecuted) grantKey {
 	}
 }
 
-// get returns the leaf of the grant, or nil.
-func (c *grantCache) get(access AccessExecuted) *uint64 {
+// get returns the leaf of the grant, or nil, and whether it is recent enough to cite without a search.
+func (c *grantCache) get(access AccessExecuted) (leaf *uint64, isRecent bool) {
 	key := grantKeyOf(access)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if cached, ok := c.leaves[key]; ok && time.Since(cached.foundAt) < grantLifetime {
-		return &cached.leaf
+	if cached, ok := c.leaves[key]; ok {
+		return &cached.leaf, time.Since(cached.foundAt) < grantLifetime
 	}
-	return nil
+	return nil, false
 }
 
 // set remembers a grant, or forgets it if the leaf is nil. A full cache drops an arbitrary entry.

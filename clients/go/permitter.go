@@ -91,22 +91,40 @@ func asPlanned(record Record, opts []SubmitOption) (Record, error) {
 	return record, nil
 }
 
-// citeAndDate returns the record to submit first. It calls no member if the grant is remembered.
+// citeAndDate returns the record to submit first.
 func (p *permitter) citeAndDate(ctx context.Context, record Record) (Record, error) {
 	if access, ok := record.Body.(AccessExecuted); ok && access.Authorisation == nil {
-		access.Authorisation = p.grants.get(access)
-		if access.Authorisation == nil {
-			found, err := p.search(ctx, record)
-			if err != nil {
-				return Record{}, err
-			}
-			access.Authorisation = found.Closest
+		grant, err := p.likelyGrant(ctx, record, access)
+		if err != nil {
+			return Record{}, err
 		}
+		access.Authorisation = grant
 		record.Body = access
 	}
 
 	record.OccurredAt = p.now().Truncate(time.Millisecond)
 	return record, nil
+}
+
+// likelyGrant returns the remembered grant if that is recent, or if a search gets no answer soon.
+func (p *permitter) likelyGrant(ctx context.Context, planned Record, access AccessExecuted) (*uint64, error) {
+	remembered, isRecent := p.grants.get(access)
+	if isRecent {
+		return remembered, nil
+	}
+	if remembered == nil {
+		found, err := p.search(ctx, planned)
+		return found.Closest, err
+	}
+
+	brief, cancel := context.WithTimeout(ctx, refreshPatience)
+	defer cancel()
+	if found, err := p.search(brief, planned); err == nil {
+		return found.Closest, nil
+	}
+
+	p.grants.set(access, remembered)
+	return remembered, ctx.Err()
 }
 
 // search finds the grant of an access, and remembers it.

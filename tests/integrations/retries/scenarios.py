@@ -313,6 +313,9 @@ def permits_under_faults(ledger: Ledger, driver: Driver) -> Steps:
     limited.wait_for_more()
 
     yield ledger.kill_own
+    # The libraries remember a grant for a second, and only the own member searches.
+    time.sleep(2)
+    revoked.wait_for_more()
     revoked.wait_for_more()
     yield ledger.start_all
     yield lambda: ledger.kill(ledger.others[0])

@@ -36,7 +36,7 @@ func (c command) crowd(ctx context.Context, client *muniment.Client) error {
 		}
 	}
 
-	expected := []string{string(muniment.ErrDecisionRefused), "unknown", "unavailable"}
+	expected := []string{string(muniment.ErrDecisionRefused), "unknown", "unavailable", "certificate"}
 	if !slices.Contains(expected, classOf(revocationErr)) {
 		return fmt.Errorf("the revocation ended with %v", revocationErr)
 	}

@@ -112,11 +112,7 @@ impl Client {
         let planned = as_served(planned)?;
         let search = Search::of(&planned);
 
-        let remembered = search.as_ref().and_then(|search| self.permits().grants.get(search));
-        let mut record = match remembered {
-            Some(grant) => grants::citing(&planned, Some(grant)),
-            None => self.cite(&planned, search.as_ref()).await?.0,
-        };
+        let mut record = Box::pin(self.cite_likely(&planned, search.as_ref())).await?;
         let mut time = self.ledger_time();
         let mut submissions = 0;
 

@@ -8,6 +8,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{Leaf, Record};
 use muniment_proto::header::Freshness;
 use parking_lot::Mutex;
+use tokio::time::timeout;
 
 use crate::client::Client;
 use crate::error::Error;
@@ -15,6 +16,8 @@ use crate::error::Error;
 const REMEMBERED_MAX: usize = 1_024;
 /// Both sides of an exchange must cite the same grant, so each must soon notice a newer one.
 const REMEMBERED_FOR: Duration = Duration::from_secs(1);
+/// Only the own nodes search, and a client with a bound key must get permits while they are down.
+const REFRESH_PATIENCE: Duration = Duration::from_secs(1);
 
 /// What the choice of an access's grant depends on.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,9 +50,10 @@ impl Search {
 pub(super) struct Grants(Mutex<BTreeMap<Search, (LeafIndex, Instant)>>);
 
 impl Grants {
-    pub(super) fn get(&self, search: &Search) -> Option<LeafIndex> {
+    /// The grant, and whether it is recent enough to cite without a search.
+    fn get(&self, search: &Search) -> Option<(LeafIndex, bool)> {
         let (grant, found_at) = *self.0.lock().get(search)?;
-        (found_at.elapsed() < REMEMBERED_FOR).then_some(grant)
+        Some((grant, found_at.elapsed() < REMEMBERED_FOR))
     }
 
     fn set(&self, search: &Search, grant: Option<LeafIndex>) {
@@ -66,6 +70,28 @@ impl Grants {
 }
 
 impl Client {
+    /// As [`Self::cite`], but with the remembered grant if that is recent, or if the search gets no answer soon.
+    pub(super) async fn cite_likely(
+        &self,
+        planned: &Record,
+        search: Option<&Search>,
+    ) -> Result<Record, Error> {
+        let grants = &self.permits().grants;
+        let Some((sought, (grant, is_recent))) =
+            search.and_then(|sought| Some((sought, grants.get(sought)?)))
+        else {
+            return Ok(self.cite(planned, search).await?.0);
+        };
+
+        if !is_recent {
+            match timeout(REFRESH_PATIENCE, self.cite(planned, search)).await {
+                Ok(Ok((record, _))) => return Ok(record),
+                Ok(Err(_)) | Err(_) => grants.set(sought, Some(grant)),
+            }
+        }
+        Ok(citing(planned, Some(grant)))
+    }
+
     /// The record with the citation that a search finds, and any closer grant that is unconfirmed.
     pub(super) async fn cite(
         &self,
@@ -80,7 +106,7 @@ impl Client {
     }
 }
 
-pub(super) fn citing(planned: &Record, grant: Option<LeafIndex>) -> Record {
+fn citing(planned: &Record, grant: Option<LeafIndex>) -> Record {
     let mut record = planned.clone();
     if let Some(Body::AccessExecuted(access)) = &mut record.body {
         access.authorisation = grant.map(|grant| Leaf { index: grant.0 });

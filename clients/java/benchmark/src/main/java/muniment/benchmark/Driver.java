@@ -153,7 +153,7 @@ public final class Driver {
     writes.stream().takeWhile(Driver::succeeded).map(Future::resultNow).forEach(this::report);
 
     String revoked = succeeded(revocation) ? "ok" : classOf(revocation.exceptionNow());
-    if (!Set.of("DECISION_REFUSED", "unknown", "unavailable").contains(revoked)) {
+    if (!Set.of("DECISION_REFUSED", "unknown", "unavailable", "certificate").contains(revoked)) {
       throw new IllegalStateException("the revocation ended as " + revoked);
     }
     throwFailure(writes);

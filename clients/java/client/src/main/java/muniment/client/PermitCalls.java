@@ -3,6 +3,7 @@ package muniment.client;
 import io.grpc.Deadline;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import muniment.client.records.LedgerRecord;
 
 /** The steps of one permit, on a real ledger. They go on while the client is closing. */
@@ -17,6 +18,12 @@ final class PermitCalls implements PlannedPermit.Ledger {
     this.writes = client.session().writes();
     this.confirmation = Objects.requireNonNull(confirmation);
     this.deadline = deadline;
+  }
+
+  @Override
+  public FoundAuthorisation findBriefly(LedgerRecord access) {
+    Deadline soon = deadline.minimum(Deadline.after(1, TimeUnit.SECONDS));
+    return client.session().reads().findAuthorisation(access, soon);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package muniment.client;
 
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalLong;
 import muniment.client.PlannedAccess.Judged;
 import muniment.client.records.LedgerRecord;
@@ -18,6 +19,11 @@ final class PlannedPermit {
   /** What the steps need from a client. */
   interface Ledger {
     FoundAuthorisation find(LedgerRecord access);
+
+    /** The same, but gives up soon if the own nodes do not answer. */
+    default FoundAuthorisation findBriefly(LedgerRecord access) {
+      return find(access);
+    }
 
     /** Checks a record at a settled instant. */
     Judged judge(LedgerRecord undated);
@@ -101,8 +107,22 @@ final class PlannedPermit {
       return planned;
     }
 
-    OptionalLong remembered = grants.of(planned);
-    return remembered.isPresent() ? Citation.replace(planned, remembered) : search(ledger).record();
+    Optional<RememberedGrants.Found> remembered = grants.of(planned);
+    if (remembered.isEmpty()) {
+      return search(ledger).record();
+    }
+
+    if (!remembered.get().isRecent()) {
+      try {
+        FoundAuthorisation found = ledger.findBriefly(planned);
+        grants.update(found);
+        return found.record();
+      } catch (UnavailableException _) {
+        // A client with a bound key must get permits while its own nodes are down.
+        grants.renew(planned);
+      }
+    }
+    return Citation.replace(planned, OptionalLong.of(remembered.get().leaf()));
   }
 
   private boolean needsGrant() {

@@ -3,7 +3,7 @@ package muniment.client;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.SequencedMap;
 import muniment.client.records.LedgerRecord;
 import muniment.v1.RecordOuterClass.AccessExecuted;
@@ -15,7 +15,12 @@ final class RememberedGrants {
   /** Both sides of an exchange must cite the same grant, so each must soon notice a newer one. */
   private static final long LIFETIME_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private record Found(long leaf, long atNanos) {}
+  /** A grant, and when a search found it. */
+  record Found(long leaf, long atNanos) {
+    boolean isRecent() {
+      return System.nanoTime() - atNanos < LIFETIME_NANOS;
+    }
+  }
 
   /** What a grant is remembered for. */
   private record Use(
@@ -40,10 +45,13 @@ final class RememberedGrants {
   /** In the order of their last use. */
   private final SequencedMap<Use, Found> leaves = new LinkedHashMap<>(16, 0.75f, true);
 
-  synchronized OptionalLong of(LedgerRecord access) {
-    Found found = leaves.get(Use.of(access));
-    boolean isFresh = found != null && System.nanoTime() - found.atNanos() < LIFETIME_NANOS;
-    return isFresh ? OptionalLong.of(found.leaf()) : OptionalLong.empty();
+  synchronized Optional<Found> of(LedgerRecord access) {
+    return Optional.ofNullable(leaves.get(Use.of(access)));
+  }
+
+  /** Makes a grant recent again, after a search that got no answer. */
+  synchronized void renew(LedgerRecord access) {
+    leaves.computeIfPresent(Use.of(access), (_, old) -> new Found(old.leaf(), System.nanoTime()));
   }
 
   /** Keeps the grant that a search found, or forgets the old one if none covers the access. */
