@@ -6,8 +6,9 @@ import socket
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-import permits
 from harness import BUREAU, PROVIDER, TOKEN, Bridge, Ledger, request, wait_until
+
+import permits
 
 CALLERS = 64
 QUOTA = 1000
@@ -16,7 +17,8 @@ SERIALS = itertools.count()
 
 def planned(data_set, **fields):
     access = {"side": "SIDE_PROVIDER", "exchange": f"e-{next(SERIALS)}", "provider": PROVIDER, "consumer": "org:user"}
-    return {"actor": {"system": "system:script"}, "access_executed": access | {"data_set": data_set, "rows": 1} | fields}
+    access |= {"data_set": data_set, "rows": 1} | fields
+    return {"actor": {"system": "system:script"}, "access_executed": access}
 
 
 class Permits(unittest.TestCase):

@@ -7,10 +7,10 @@ with default settings, for each contexts file. The verbs are:
     batch     write NUMBER records in one call
     stream    write NUMBER records as a stream: RATE a second, or all at once if that is 0
     numbered  the same, and the records have the stream name TAG and sequence numbers
-    crowd     NUMBER callers write one record each, at the same time as two more: one revokes leaf 2^40, which the ledger
-              refuses, and one writes `TAG-cancelled` and cancels after 1 ms. If callers fail, the class is `unknown` if
-              it is that for any of the NUMBER, and else the first one's. If the revocation ends otherwise than as
-              DECISION_REFUSED, unknown, unavailable or certificate, the class is `other`
+    crowd     NUMBER callers write one record each, at the same time as two more: one revokes leaf 2^40, which the
+              ledger refuses, and one writes `TAG-cancelled` and cancels after 1 ms. If callers fail, the class is
+              `unknown` if it is that for any of the NUMBER, and else the first one's. If the revocation ends otherwise
+              than as DECISION_REFUSED, unknown, unavailable or certificate, the class is `other`
     permits   NUMBER callers each ask for permits until one is denied, and go on after any other failure. The accesses
               cite nothing, and have one row of `dataset:permits-RATE`. For each, in any order, the driver prints
               `TAG served EXCHANGE LEAF`, `TAG denied EXCHANGE FLAGS` with commas between the flags, or
