@@ -45,6 +45,25 @@ fn many_small_accesses_add_no_stored_object_after_the_first() {
 }
 
 #[test]
+fn an_uncited_access_stores_no_more_than_under_version_5_until_it_is_corrected() {
+    let [before, now] = [5, 6].map(|rules| {
+        let mut quota = Quota::new(rules, QUOTA, "");
+        let stored = stored_keys(&quota.scene.dump()).len();
+
+        let uncited = v1::AccessExecuted { authorisation: None, ..quota.access(Side::Consumer, "a", 5) };
+        quota.add(BOZHOU, uncited.clone());
+        let added = stored_keys(&quota.scene.dump()).len() - stored;
+
+        quota.forget_window();
+        let (retry, _) = quota.add(BOZHOU, uncited);
+        quota.correct(BOZHOU, retry, "authorisation", &quota.grant.to_string());
+        (added, quota.used())
+    });
+
+    assert_eq!((before, now), ((1, [0, 0]), (1, [0, 5])));
+}
+
+#[test]
 fn only_an_unflagged_access_below_a_4096th_of_the_quota_is_small() {
     for (rows, data_set, is_stored) in [(9, DATA_SET, false), (10, DATA_SET, true), (1, OTHER_DATA_SET, true)]
     {

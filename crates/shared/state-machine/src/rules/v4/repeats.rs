@@ -12,7 +12,7 @@ use crate::judge::{Accepted, Candidate};
 use crate::rules::Rechecked;
 use crate::rules::v2::transfer::{Transfer, is_closed};
 use crate::state::LedgerState;
-use crate::state::counted::{CountedLink, CountedReport, FirstReport, UncountedReport};
+use crate::state::counted::{CountedLink, CountedReport, FirstReport};
 use crate::state::entities::Authorisation;
 use crate::state::exchanges::{Remembered, SideName, SideReport};
 use crate::state::read_state::ReadState as _;
@@ -35,9 +35,10 @@ pub(in crate::rules) fn judge(
         let submitter = candidate.submitter;
         if let Some(&FirstReport { leaf: report }) = state.get(&(submitter, side.content)) {
             // The retry's leaf may be the only one that its submitter knows, and can correct.
-            let key = (submitter, report);
+            let is_kept = state.get::<CountedReport>(&(submitter, report)).is_some();
 
-            if state.get::<CountedReport>(&key).is_some() || state.get::<UncountedReport>(&key).is_some() {
+            // Version 6 may keep the report once it is corrected.
+            if is_kept || state.rules() >= RulesVersion::SMALL_ACCESSES {
                 let link = CountedLink { report, is_correction: false };
                 accepted.effects.put(&(submitter, candidate.leaf), link);
             }

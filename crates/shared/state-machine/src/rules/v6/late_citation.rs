@@ -1,10 +1,10 @@
 //! Counts a report that a correction brings under a quota, by its citation, time, side or provider.
 //!
-//! The state has no records. So it keeps what a quota would count of each report that is outside its grant, or that its
-//! grant's quota did not count. A report that a grant without a quota allowed is not kept, and never takes rows from another.
+//! The state keeps what a quota would count of each report that its grant's quota did not count. One that is outside its
+//! grant shows that in its stub, and is [kept only when it is corrected](super::rebuild). A report that a grant without a quota allowed is not kept, and never takes rows from another.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{Flag, LeafIndex, UnixMillis, spelling, v1};
+use muniment_core::{Flag, LeafIndex, UnixMillis, Verdict, spelling, v1};
 
 use super::small::first_counted;
 use crate::judge::{Accepted, Candidate, Effects};
@@ -22,11 +22,10 @@ use crate::state::read_state::ReadState as _;
 pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mut Accepted) {
     let Some(transfer) = Transfer::of(candidate.body) else { return };
     let cited = transfer.cited.map(|cited| LeafIndex(cited.index));
-    let began = candidate.occurred.from;
 
     let is_counted = accepted.effects.small.is_some()
         || accepted.effects.objects.iter().any(|(_, object)| matches!(object, Object::CountedReport(_)));
-    if is_counted || accepted.verdict.has(Flag::S04) {
+    if is_counted || accepted.verdict.has(Flag::S04) || is_outside_grant(accepted.verdict) {
         return;
     }
 
@@ -36,23 +35,36 @@ pub(super) fn keep(state: &LedgerState, candidate: &Candidate<'_>, accepted: &mu
         known.quota_start().is_some() && (uses(true) || uses(false))
     };
     let escapes_quota = cited.and_then(|cited| state.get(&cited)).is_some_and(could_take_rows);
-    let is_outside_grant = accepted.verdict.0 & Rechecked::FLAGS.0 != 0;
     // Otherwise its correction would take it for a small access. The bureau has lost the name that it reported for.
     let follows_small_access = || first_counted(state, candidate.submitter, &transfer).is_some();
-    if !escapes_quota && !is_outside_grant && !follows_small_access() {
-        return;
+    if escapes_quota || follows_small_access() {
+        let kept = uncounted(state, candidate.body, &transfer, candidate.occurred.from);
+        accepted.effects.put(&(candidate.submitter, candidate.leaf), kept);
     }
+}
 
+pub(super) const fn is_outside_grant(verdict: Verdict) -> bool {
+    verdict.0 & Rechecked::FLAGS.0 != 0
+}
+
+/// What a quota would count of a report.
+pub(super) fn uncounted(
+    state: &LedgerState,
+    body: &Body,
+    transfer: &Transfer<'_>,
+    began: UnixMillis,
+) -> UncountedReport {
+    let cited = transfer.cited.map(|cited| LeafIndex(cited.index));
     let is_consumer = transfer.side == v1::Side::Consumer;
+
     let report = CountedReport {
         side: CountedSide::new(state.suite(), cited.unwrap_or(LeafIndex(0)), is_consumer, transfer.exchange),
-        is_delivery: matches!(candidate.body, Body::DataDelivered(_)),
+        is_delivery: matches!(body, Body::DataDelivered(_)),
         rows: counted_rows(state.rules(), transfer.rows),
         is_moved: cited.is_none(),
-        is_served: is_served(candidate.body),
+        is_served: is_served(body),
     };
-    let kept = UncountedReport { report, provider: transfer.provider.to_owned(), began };
-    accepted.effects.put(&(candidate.submitter, candidate.leaf), kept);
+    UncountedReport { report, provider: transfer.provider.to_owned(), began }
 }
 
 /// Whether [`keep`] has kept the report that has these effects.

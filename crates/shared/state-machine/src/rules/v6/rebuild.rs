@@ -1,11 +1,12 @@
-//! Stores a small access after all, just before a record that depends on it is judged.
+//! Stores a small access, or a report outside its grant, after all: just before a record that depends on it is judged.
 //!
 //! Version 4's code then finds what it would have stored itself, so it needs no second way to count. A retry, a delivery
 //! and a reused exchange ID find the access in the window. A correction has its target's record, however old it is.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, LeafIndex, canonical, v1};
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, canonical, v1};
 
+use super::late_citation::{is_outside_grant, uncounted};
 use super::small::first_counted;
 use crate::judge::{Candidate, Effects, Original};
 use crate::rules::v2::transfer::Transfer;
@@ -20,6 +21,7 @@ use crate::state::counted::{
 };
 use crate::state::exchanges::{SideName, SideReport, SmallAccess};
 use crate::state::object::Entity;
+use crate::state::period::Period;
 
 /// The objects of the small accesses that a record depends on.
 pub(super) fn rebuild(
@@ -72,12 +74,13 @@ impl Rebuilt<'_> {
         let transfer = Transfer::of(original.record.body.as_ref()?)?;
 
         self.known = reported_side(state.suite(), &original.record, &canonical::encode(&original.record));
+        self.keep_if_outside_grant(target.leaf, original, &transfer);
         self.store_target(target.leaf, original, &transfer);
 
         let link = self.effects.get::<CountedLink>(&(self.submitter, target.leaf));
         let key = (self.submitter, link.map_or(target.leaf, |link| link.report));
-        let uncounted = || state.get::<UncountedReport>(&key).map(|uncounted| &uncounted.report);
-        let edit = Edit::new(corrected, target, self.get::<CountedReport>(&key).or_else(uncounted)?);
+        let kept = || self.get::<UncountedReport>(&key).map(|kept| &kept.report);
+        let edit = Edit::new(corrected, target, self.get::<CountedReport>(&key).or_else(kept)?);
 
         // The correction may bring its target together with another access, under any grant and on either side.
         let stated =
@@ -90,6 +93,23 @@ impl Rebuilt<'_> {
 
         self.effects.put(&key, CorrectedExchange { exchange: new?.to_owned() });
         Some(())
+    }
+
+    /// Keeps a correction's target if it is outside its grant, and nothing is stored for it yet.
+    fn keep_if_outside_grant(&mut self, leaf: LeafIndex, original: &Original, transfer: &Transfer<'_>) {
+        let Original { stub, record } = original;
+        let Some(body) = &record.body else { return };
+
+        let key = (self.submitter, leaf);
+        let is_stored =
+            self.get::<CountedReport>(&key).is_some() || self.get::<UncountedReport>(&key).is_some();
+        // Earlier rules may have counted it without storing it.
+        let is_first_report = stub.rules >= RulesVersion::SMALL_ACCESSES && !stub.verdict.has(Flag::S04);
+
+        if is_first_report && is_outside_grant(stub.verdict) && !is_stored {
+            let began = Period::claimed(record.occurred_at.as_ref()).from;
+            self.effects.put(&key, uncounted(self.state, body, transfer, began));
+        }
     }
 
     /// Stores a correction's target, if it was counted as a small access.
