@@ -216,6 +216,12 @@ class RollingUpgrade(UnderLoad):
             cluster.wait_ready()
             cluster.adopt_rules(fixture.NEWEST_RULES, PROGRAMS)
             self.wait_for_writes()
+            # Each then replays a log that has the adoption.
+            for bureau in BUREAUS:
+                cluster.stop(bureau, signal.SIGKILL)
+                cluster.start(bureau, PROGRAMS)
+                cluster.wait_ready()
+                self.wait_for_writes()
             cluster.programs = PROGRAMS
             self.assertEqual(cluster.admit("fuyang"), [*BUREAUS, "fuyang"])
             self.wait_for_writes()
