@@ -275,12 +275,13 @@ class OutsideAuditor(unittest.TestCase):
         for bureau in BUREAUS:
             cluster.start(bureau, PROGRAMS if bureau == "wuhu" else RELEASED)
         cluster.wait_ready()
-        cluster.programs = PROGRAMS
+        # Today's command line writes only through upgraded members.
         admission = cluster.admit_outside(cluster.request_outside())
         wait_until("the auditor reads", lambda: not cluster.muniment("outside", "record", "list", code=None).returncode)
 
         hold = event("legal_hold_set", {"data_set": "dataset:c"})
         leaf = cluster.submit("outside", hold, "--receipt", "hold.txt")["leaf"]
+        cluster.programs = PROGRAMS
 
         # A search and an audit need a trusted member.
         # The release, which reads these contexts below, does not know that key.
@@ -297,7 +298,9 @@ class OutsideAuditor(unittest.TestCase):
         for command in (["verify", "hold.txt", "--trust", "trust.json"], ["audit", "run"]):
             cluster.muniment("outside", *command, programs=RELEASED)
 
+        cluster.programs = RELEASED
         cluster.approve(cluster.json("hefei-admin", "outside", "revoke", str(admission["leaf"])))
+        cluster.programs = PROGRAMS
         wait_until("it is refused", lambda: cluster.muniment("outside", "record", "list", code=None).returncode == 6)
         cluster.programs = RELEASED
         body = {"side": "SIDE_PROVIDER", "exchange": "x", "provider": "org:a", "consumer": "org:b", "data_set": "id:c"}
