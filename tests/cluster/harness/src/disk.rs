@@ -405,4 +405,20 @@ mod tests {
 
         assert_eq!(disk.available_bytes(kept).unwrap(), 150);
     }
+
+    #[test]
+    fn the_removal_of_a_directory_does_not_empty_its_successor() {
+        let disk = SimDisk::new();
+        let dir = Path::new("/incoming");
+        disk.create_dir_all(dir).unwrap();
+        disk.remove_dir_all(dir).unwrap();
+
+        disk.create_dir_all(dir).unwrap();
+        disk.create(&dir.join("file")).unwrap();
+        disk.sync_dir(dir).unwrap();
+        disk.sync_dir(Path::new("/")).unwrap();
+        disk.restart(1);
+
+        assert_eq!(disk.list(dir).unwrap().len(), 1);
+    }
 }

@@ -55,8 +55,24 @@ impl Names {
 
     pub(super) fn insert(&mut self, path: &Path, node: Node) -> io::Result<()> {
         self.check_dir(path.parent().unwrap_or(Path::new("/")))?;
+        if node == Node::Dir {
+            self.settle_name(path);
+        }
+
         self.change(Change::Insert(path.to_owned(), node));
         Ok(())
+    }
+
+    /// Changes name paths, so a directory's pending removal would later empty a new directory of that name.
+    fn settle_name(&mut self, dir: &Path) {
+        let is_about_dir = |change: &mut Change| match change {
+            Change::Insert(path, _) | Change::Remove(path) => path == dir,
+            Change::Rename(..) => false,
+        };
+
+        for change in self.pending.extract_if(.., is_about_dir) {
+            change.apply(&mut self.durable);
+        }
     }
 
     pub(super) fn remove(&mut self, path: &Path) {
