@@ -4,7 +4,7 @@ use std::fmt;
 
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{LicenceUse, Outcome, Record, Side};
+use muniment_core::v1::{LicenceUse, Outcome, Record};
 use muniment_core::{Flag, LeafIndex, Verdict};
 use muniment_proto::v1::CheckAccessResponse;
 
@@ -54,9 +54,7 @@ impl Denial {
     pub(super) fn attempt_of(&self, mut record: Record) -> Option<Record> {
         match &mut record.body {
             Some(Body::AccessExecuted(access)) => {
-                // A consumer never asks the provider, from which a refusal would demand a report too.
-                let is_consumer = access.side() == Side::Consumer;
-                access.set_outcome(if is_consumer { Outcome::Failed } else { Outcome::Refused });
+                access.set_outcome(Outcome::Refused);
                 access.rows = 0;
                 access.subjects = 0;
                 access.response_bytes = 0;

@@ -14,7 +14,7 @@ use crate::client::Client;
 use crate::error::Error;
 
 const REMEMBERED_MAX: usize = 1_024;
-/// Both sides of an exchange must cite the same grant, so each must soon notice a newer one.
+/// A newer grant is cited after this time.
 const REMEMBERED_FOR: Duration = Duration::from_secs(1);
 /// Only the own nodes search, and a client with a bound key must get permits while they are down.
 const REFRESH_PATIENCE: Duration = Duration::from_secs(1);

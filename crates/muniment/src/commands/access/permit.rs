@@ -15,6 +15,7 @@ use crate::options::OutputFormat;
 
 #[derive(Debug, Args)]
 #[command(mut_arg("at", |at| at.hide(true)))]
+#[command(mut_arg("consumer", |consumer| consumer.required(true).help("The bureau or party that receives the data")))]
 pub(crate) struct PermitArguments {
     /// The ID of the request. Both sides must give the same, or their reports are not paired.
     #[arg(long, value_name = "ID", value_parser = Spellings::of_exchange)]

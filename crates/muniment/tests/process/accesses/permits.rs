@@ -47,12 +47,15 @@ fn a_denied_access_is_only_an_attempt() {
 }
 
 #[test]
-fn a_consumer_s_denied_access_demands_no_report_from_the_provider() {
+fn a_consumer_gets_no_permit_and_is_told_what_to_do_instead() {
     let scene = Scene::start();
 
-    let denial = scene.denied("bozhou", &format!("{PERMIT} --exchange one --rows 101"));
-    let attempt = scene.json("bozhou", &format!("record get {}", denial["leaf"]));
-    assert_eq!(attempt["record"]["access_executed"]["outcome"], "OUTCOME_FAILED");
+    scene.says(
+        "bozhou",
+        &format!("{PERMIT} --exchange one --rows 1"),
+        2,
+        "a permit is for the side that serves",
+    );
 }
 
 #[test]

@@ -212,12 +212,17 @@ impl BatchRun<'_> {
         let (SubmissionStatus::New(content), Some(digest)) = (status, digest) else { return Ok(()) };
         let appended = |outcome: &Outcome| matches!(outcome, Outcome::Appended { .. });
         let outcomes = &outcomes[first_outcome..];
-        let any = outcomes
-            .iter()
-            .zip(records)
-            .any(|(outcome, record)| appended(outcome) && is_checked_without_stream(record));
 
-        if any {
+        // What is not allowed now may be allowed later, when a delayed attempt arrives that nobody awaits.
+        let is_denied = |outcome: &Outcome| {
+            guard.condition == Some(Condition::Allowed)
+                && matches!(outcome, Outcome::Rejected(rejection) if rejection.reason == Reason::ConditionFailed)
+        };
+        let is_decided = outcomes.iter().zip(records).any(|(outcome, record)| {
+            (appended(outcome) || is_denied(outcome)) && is_checked_without_stream(record)
+        });
+
+        if is_decided {
             let absent = (0..).zip(outcomes).filter(|(_, outcome)| !appended(outcome));
             let absent = absent.map(|(position, _)| position).collect();
             let key = RequestKey { submitter: signer.bureau, request_id, content };
@@ -382,6 +387,9 @@ fn deduplicate(
                 Some(leaf) => Outcome::Duplicate { leaf: Some(leaf) },
                 // The rules refuse no report, so this one was a copy.
                 None if skips_copies && checked.side.is_some() => Outcome::Duplicate { leaf: None },
+                None if source.condition == Some(Condition::Allowed) => {
+                    Outcome::Rejected(allowed::not_allowed(checked.kind))
+                }
                 None => Outcome::Rejected(refused_before()),
             }),
         };

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::{Reason, v1};
+use muniment_core::{Kind, Reason, v1};
 
 use crate::applied::Rejection;
 use crate::check_access::check;
@@ -33,6 +33,13 @@ pub(super) fn check_allowed(state: &LedgerState, candidate: &Candidate<'_>) -> R
         );
     }
 
+    // If the call is then never made, the record would accuse the provider of a missing report.
+    if matches!(candidate.body, Body::AccessExecuted(access) if access.side() == v1::Side::Consumer) {
+        let detail = "is the consumer's side, and a permit is for the side that serves: check the access, make the \
+                      call, and then submit the record";
+        return refuse(Reason::InvalidRequest, detail);
+    }
+
     // Otherwise anyone could learn a grant's terms from the outcomes.
     let grant = cited(candidate.record).and_then(|leaf| state.get::<Authorisation>(&leaf));
     if grant.is_some_and(|grant| !may_read_grant(grant, candidate.submitter, state)) {
@@ -40,7 +47,7 @@ pub(super) fn check_allowed(state: &LedgerState, candidate: &Candidate<'_>) -> R
     }
 
     if grant.is_some_and(|grant| escapes_quota(state, candidate, grant)) {
-        let detail = "states a side for which its bureau does not act, so the quota would not count it: state your own side";
+        let detail = "states a side for which its bureau does not act, so the quota would not count it: ask as the provider's bureau";
         return refuse(Reason::NotPermitted, detail);
     }
 
@@ -53,11 +60,12 @@ pub(super) fn check_allowed(state: &LedgerState, candidate: &Candidate<'_>) -> R
         let checked = catch_unwind(AssertUnwindSafe(|| check(state, candidate)));
         matches!(checked, Ok(Ok(checked)) if checked.is_allowed())
     };
-    if is_allowed(&claimed) && is_allowed(&accepted) {
-        Ok(())
-    } else {
-        refuse(Reason::ConditionFailed, "is not allowed: do not serve it; a check tells why")
-    }
+    if is_allowed(&claimed) && is_allowed(&accepted) { Ok(()) } else { Err(not_allowed(candidate.kind)) }
+}
+
+pub(super) fn not_allowed(kind: Kind) -> Rejection {
+    let detail = "is not allowed: do not serve it; a check tells why";
+    Rejection::new(Reason::ConditionFailed, kind.row().name, detail)
 }
 
 /// The refusal of an allowed report that repeats an earlier one. Its rows would be served without being counted.

@@ -191,7 +191,7 @@ impl RequestWindow {
         RequestStatus::Exhausted
     }
 
-    /// Adds a submission of which at least one record was appended.
+    /// Adds a submission of which at least one record was appended, or was not allowed.
     pub(crate) fn insert(&mut self, key: RequestKey, request: Request) {
         let slot = key.request_id.time().0 / SLOT_MS;
         let name = (key.submitter, key.request_id, key.content);

@@ -93,15 +93,36 @@ fn under_a_quota_only_a_side_that_counts_is_allowed() {
     for (quota_rows, expected) in [(100, "NOT_PERMITTED"), (0, APPENDED)] {
         let mut quota = Quota::new(6, quota_rows, "");
 
-        for (bureau, side) in [(BOZHOU, Side::Provider), (HEFEI, Side::Consumer)] {
-            let record = quota.scene.record(bureau, quota.access(side, "a", 1));
-            assert_eq!(submit(&mut quota.scene, &[record]), [expected], "{side:?}");
-        }
+        let for_another = planned(&quota, BOZHOU, "a", 1);
+        assert_eq!(submit(&mut quota.scene, &[for_another]), [expected]);
 
-        let own = quota.scene.record(BOZHOU, quota.access(Side::Consumer, "a", 1));
+        let own = planned(&quota, HEFEI, "a", 1);
         let historic = Record { historic: true, ..own.clone() };
         assert_eq!(submit(&mut quota.scene, &[historic, own]), ["INVALID_REQUEST", APPENDED]);
     }
+}
+
+#[test]
+fn a_consumer_cannot_record_a_call_that_it_has_yet_to_make() {
+    let mut quota = Quota::new(6, 100, "");
+    let record = quota.scene.record(BOZHOU, quota.access(Side::Consumer, "a", 1));
+
+    assert_eq!(submit(&mut quota.scene, &[record]), ["INVALID_REQUEST"]);
+}
+
+#[test]
+fn a_delayed_attempt_does_not_land_after_its_retry_was_refused() {
+    let mut quota = Quota::new(6, 1, "");
+    let (first, _) = quota.add(HEFEI, quota.access(Side::Provider, "first", 1));
+    let records = [planned(&quota, HEFEI, "a", 1)];
+    let id = quota.scene.id().with_condition(Condition::Allowed);
+    let attempt = |quota: &mut Quota| describe(&quota.scene.submit_as(HEFEI, id, &records)[0]);
+    assert!(attempt(&mut quota).starts_with(NOT_ALLOWED));
+
+    quota.correct(HEFEI, first, "outcome", "OUTCOME_FAILED");
+
+    assert!(attempt(&mut quota).starts_with(NOT_ALLOWED));
+    assert_eq!(submit(&mut quota.scene, &records), [APPENDED], "a new ID is judged again");
 }
 
 #[test]
