@@ -23,8 +23,8 @@ type Permit struct {
 // Permit records an access or the use of a licence before it happens, and only if it is allowed. Serve the data only if
 // the error is nil. Concurrent callers then cannot exceed a quota. It needs rules version 6.
 //
-// The record must have no time and no stream. An access gets [OutcomeSucceeded], and the client finds its grant unless
-// it cites one. Of the options, only [CommitOnly] applies.
+// The record must have no time and no stream. An access must be the provider's side. It gets [OutcomeSucceeded], and
+// the client finds its grant unless it cites one. Of the options, only [CommitOnly] applies.
 //
 // If the record is not allowed, the error is a [*DeniedError]. After [ErrPermitLost] or a [*VerificationError], the
 // record may be in the ledger. The client then corrects it as not served in the background, and [Client.Close] waits
@@ -53,7 +53,7 @@ func PermitFrom(ctx context.Context, fake SharingClient, planned Record, opts ..
 	return permits.request(ctx, planned, opts)
 }
 
-// NotServed corrects the record, if you did not serve the data after all. An access then has [OutcomeFailed], which
+// NotServed corrects the record, if you served none of the data after all. An access then has [OutcomeFailed], which
 // frees its rows, and a licence was only [LicenceUseChecked]. The reason is free text without personal data.
 //
 // It waits for the commit, and has the errors of [Client.Submit].

@@ -45,11 +45,6 @@ func (p *permitter) checkAccess(ctx context.Context, record Record) (Record, err
 // refused returns the access as one that returned nothing.
 func (b AccessExecuted) refused() AccessExecuted {
 	b.Outcome = OutcomeRefused
-	// A consumer never asks the provider, from which a refusal would demand a report too.
-	if b.Side == SideConsumer {
-		b.Outcome = OutcomeFailed
-	}
-
 	b.Rows = 0
 	b.Subjects = 0
 	b.ResponseDigest = nil

@@ -19,7 +19,9 @@ import (
 )
 
 // servePermitted is the manual's example.
-func servePermitted(ctx context.Context, client muniment.PermitClient, dataSet string, serve func() error) error {
+func servePermitted(
+	ctx context.Context, client muniment.PermitClient, dataSet string, serve func() (sentBytes int, err error),
+) error {
 	exchangeID := rand.Text()
 
 	permit, err := client.Permit(ctx, muniment.Record{
@@ -40,10 +42,11 @@ func servePermitted(ctx context.Context, client muniment.PermitClient, dataSet s
 		return err
 	}
 
-	if err := serve(); err != nil {
-		return errors.Join(err, permit.NotServed(context.WithoutCancel(ctx), "the database failed"))
+	sentBytes, err := serve()
+	if err != nil && sentBytes == 0 {
+		return errors.Join(err, permit.NotServed(context.WithoutCancel(ctx), "nothing was sent"))
 	}
-	return nil
+	return err
 }
 
 // grantRows publishes a new data set and grants a quota of it. It returns an access of one row that cites nothing.
@@ -116,7 +119,7 @@ func TestPermitsServeAQuotaExactly(t *testing.T) {
 		callers.Go(func() {
 			var err error
 			for err == nil && served.Load() <= quota {
-				err = servePermitted(t.Context(), client, body.DataSet, func() error { served.Add(1); return nil })
+				err = servePermitted(t.Context(), client, body.DataSet, func() (int, error) { served.Add(1); return 1, nil })
 			}
 			if !errors.Is(err, errNotAllowed) {
 				t.Errorf("a caller ended with %v", err)
@@ -301,6 +304,21 @@ func TestPermitRefusesWhatItCannotPlan(t *testing.T) {
 	}
 	if _, err := ledger.Permit(t.Context(), access("conditional"), muniment.IfUnchangedSince(0)); err == nil {
 		t.Error("a second condition is accepted")
+	}
+	if records := ledger.Records(); len(records) != 0 {
+		t.Errorf("recorded %v", records)
+	}
+}
+
+func TestPermitRefusesAConsumersSide(t *testing.T) {
+	body := access("called").Body.(muniment.AccessExecuted)
+	body.Side = muniment.SideConsumer
+	ledger := new(munimenttest.Fake)
+
+	err := errorOf(ledger.Permit(t.Context(), atDesk(body)))
+	wantIs(t, err, muniment.ErrInvalidRecord)
+	if !strings.Contains(err.Error(), "a permit is for the side that serves") {
+		t.Errorf("got %v", err)
 	}
 	if records := ledger.Records(); len(records) != 0 {
 		t.Errorf("recorded %v", records)

@@ -82,6 +82,10 @@ func asPlanned(record Record, opts []SubmitOption) (Record, error) {
 	if access == nil {
 		return Record{}, invalid(fmt.Sprintf("Permit needs an access or the use of a licence, not %T", record.Body))
 	}
+	if access.Side == SideConsumer {
+		return Record{}, invalid("the access is the consumer's side, and a permit is for the side that serves: " +
+			"check the access, make the call, and then submit the record")
+	}
 	if access.Outcome != 0 && access.Outcome != OutcomeSucceeded {
 		return Record{}, invalid("a permit is for an access that succeeds: leave out Outcome")
 	}

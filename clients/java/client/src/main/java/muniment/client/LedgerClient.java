@@ -41,7 +41,7 @@ public interface LedgerClient extends AutoCloseable {
    * @throws OutcomeUnknownException if the record may be written, but was not confirmed in time. It
    *     cannot be resumed: ask for a new permit, with a new exchange id
    * @throws IllegalArgumentException if the record is of another kind, has a time or a stream
-   *     position, or is an access that did not succeed
+   *     position, or is an access that did not succeed or is the consumer's side
    */
   default Permit permit(LedgerRecord planned) {
     return permit(planned, Confirmation.RECEIPT);

@@ -49,6 +49,11 @@ final class PlannedPermit {
       throw new IllegalArgumentException(
           "a permit is for an access or the use of a licence, not " + message.getBodyCase());
     }
+    if (message.getAccessExecuted().getSide() == Side.SIDE_CONSUMER) {
+      throw new IllegalArgumentException(
+          "the access is the consumer's side, and a permit is for the side that serves: check the"
+              + " access, make the call, and then submit the record");
+    }
     if (message.hasOccurredAt() || message.hasStream()) {
       throw new IllegalArgumentException(
           "a permit's record has no time and no stream position: leave them out");
@@ -170,12 +175,9 @@ final class PlannedPermit {
 
   private static LedgerRecord asRefused(LedgerRecord access) {
     Record.Builder changed = access.toMessage().toBuilder();
-    // A consumer never asks the provider, from which a refusal would demand a report too.
-    boolean isConsumer = changed.getAccessExecuted().getSide() == Side.SIDE_CONSUMER;
-
     changed
         .getAccessExecutedBuilder()
-        .setOutcome(isConsumer ? Outcome.OUTCOME_FAILED : Outcome.OUTCOME_REFUSED)
+        .setOutcome(Outcome.OUTCOME_REFUSED)
         .clearRows()
         .clearSubjects()
         .clearResponseDigest()

@@ -84,6 +84,18 @@ final class FakeClientTest {
   }
 
   @Test
+  void aPermitIsNotForTheConsumersSide() {
+    var body = AccessExecuted.builder().side(Side.CONSUMER).exchange("called");
+    body.provider("bureau:hefei").consumer("bureau:bozhou").dataSet("dataset:lawyers");
+    LedgerRecord planned =
+        LedgerRecord.builder(body.build()).actor(Actor.ofSystem("system:gateway")).build();
+
+    var refusal = assertThrows(IllegalArgumentException.class, () -> ledger.permit(planned));
+    assertTrue(refusal.getMessage().contains("a permit is for the side that serves"));
+    assertEquals(List.of(), ledger.records());
+  }
+
+  @Test
   void anyLaterLeafFailsACondition() {
     ledger.submitBatchIfUnchangedSince(0, List.of(FIRST, SECOND));
 
