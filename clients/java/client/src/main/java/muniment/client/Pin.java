@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import muniment.v1.LedgerServiceGrpc;
@@ -45,8 +47,8 @@ final class Pin {
 
   private final OfferedProofs proofs = new OfferedProofs();
 
-  /** Recent checkpoints that are verified and consistent. */
-  private final Queue<Checkpoint> known = new ConcurrentLinkedQueue<>();
+  /** Recent checkpoints that are verified and consistent. The newest comes first. */
+  private final Deque<Checkpoint> known = new ConcurrentLinkedDeque<>();
 
   /** What the file held at the start. It is not verified if the trust file lacks its epoch. */
   private final Checkpoint inherited;
@@ -153,8 +155,11 @@ final class Pin {
   }
 
   private void remember(Checkpoint checkpoint) {
-    if (!known.contains(checkpoint) && known.add(checkpoint) && known.size() > KNOWN_MAX) {
-      known.remove();
+    if (!known.contains(checkpoint)) {
+      known.addFirst(checkpoint);
+    }
+    if (known.size() > KNOWN_MAX) {
+      known.removeLast();
     }
   }
 

@@ -129,8 +129,9 @@ final class PinFile {
         channel.force(true);
       }
       Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
-    } finally {
+    } catch (IOException e) {
       Files.deleteIfExists(draft);
+      throw e;
     }
     verified = next.note();
     // The rename is durable once its directory is. Windows cannot open a directory.

@@ -64,12 +64,24 @@ final class StateFiles {
       mode.addAll(PosixFilePermissions.fromString(least));
       PosixFileAttributeView view = viewOf(directory, created);
       view.setPermissions(mode);
-      view.setGroup(parent.group());
-      view.setOwner(parent.owner());
+
+      if (!isOwnedLikeParent(created)) {
+        view.setGroup(parent.group());
+        view.setOwner(parent.owner());
+      }
     } catch (IOException e) {
       LoggerFactory.getLogger(StateFiles.class)
           .debug("Cannot give {} to its directory's owner: {}", created, e.toString());
     }
+  }
+
+  /** Compares numeric IDs, because the JDK looks up the name of each owner and group. */
+  private static boolean isOwnedLikeParent(Path file) throws IOException {
+    if (!file.getFileSystem().supportedFileAttributeViews().contains("unix")) {
+      return false;
+    }
+    return Files.readAttributes(file, "unix:uid,gid", LinkOption.NOFOLLOW_LINKS)
+        .equals(Files.readAttributes(file.getParent(), "unix:uid,gid"));
   }
 
   /**

@@ -71,6 +71,10 @@ final class StateLock {
   }
 
   private static void create(Path file) throws IOException {
+    if (Files.isRegularFile(file)) {
+      return;
+    }
+
     try {
       StateFiles.create(file).close();
     } catch (FileAlreadyExistsException e) {
