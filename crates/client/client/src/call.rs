@@ -6,10 +6,12 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use muniment_core::acts_for::{self, ActsFor};
 use muniment_core::{Reason, RequestId};
 use muniment_proto::error_code::{Retry, Written, retry_of, written_of};
 use muniment_proto::error_report::{ErrorReport, Unreported};
 use tokio::time::{Instant, timeout};
+use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Response, Status};
 
@@ -101,6 +103,8 @@ pub(crate) struct Caller {
     pub(crate) trusted: TrustedBureau,
     /// Whether even proven reads and signed writes go only to the trusted bureau.
     pub(crate) is_trusted_only: AtomicBool,
+    /// The scope that each call states, and that each response must confirm.
+    pub(crate) narrowed: Option<ActsFor>,
     /// The round-robin counter for the own bureau's members.
     next: AtomicUsize,
     /// The leader's address, if a response named it and it is a configured endpoint.
@@ -139,7 +143,22 @@ impl Caller {
 
         let members = members.into_iter().map(|address| Arc::new(Member::new(address))).collect();
         let (is_trusted_only, next, leader) = Default::default();
-        Self { members, dialler, deadline, retry, trusted, is_trusted_only, next, leader }
+        Self { members, dialler, deadline, retry, trusted, is_trusted_only, narrowed: None, next, leader }
+    }
+
+    /// A caller with the same connections, whose calls state a scope.
+    pub(crate) fn narrowed_to(&self, acts_for: ActsFor) -> Self {
+        Self {
+            members: self.members.clone(),
+            dialler: self.dialler.clone(),
+            deadline: self.deadline,
+            retry: self.retry,
+            trusted: self.trusted.clone(),
+            is_trusted_only: self.is_trusted_only.load(Ordering::Relaxed).into(),
+            narrowed: Some(acts_for),
+            next: AtomicUsize::default(),
+            leader: self.leader.lock().clone().into(),
+        }
     }
 
     /// The order in which to try members: the own bureau's in rotation, unknown ones, the others, and avoided
@@ -213,13 +232,23 @@ impl Caller {
         fault
     }
 
-    /// Connects to a member. Its bureau is known only then, so this fails if the call may not go there.
+    /// As [`Self::channel`], for a stream.
     pub(crate) async fn connect(
         &self,
         purpose: Purpose,
         member: &Member,
         limit: Duration,
     ) -> Result<Channel, Fault> {
+        if self.narrowed.is_some() {
+            return Err(Fault::Untrusted(
+                "a client with a narrower scope than its certificate opens no stream",
+            ));
+        }
+        self.channel(purpose, member, limit).await
+    }
+
+    /// Connects to a member. Its bureau is known only then, so this fails if the call may not go there.
+    async fn channel(&self, purpose: Purpose, member: &Member, limit: Duration) -> Result<Channel, Fault> {
         let channel = member.channel(&self.dialler, limit).await.map_err(Fault::Dial)?;
         if self.needs_trust(purpose) && self.trusted.has(member) != Some(true) {
             return Err(Fault::Untrusted("it belongs to another bureau, and is not asked"));
@@ -369,7 +398,7 @@ impl Caller {
         Fut: Future<Output = Result<Response<T>, Status>>,
     {
         let end = Instant::now() + limit;
-        let connected = self.connect(purpose, member, limit).await;
+        let connected = self.channel(purpose, member, limit).await;
         if matches!(connected, Err(Fault::Dial(_))) {
             member.failed().await;
         }
@@ -378,11 +407,22 @@ impl Caller {
         let left = end.saturating_duration_since(Instant::now()).max(Duration::from_millis(1));
         let mut request = Request::new(request);
         request.set_timeout(left);
+        let scope = self.narrowed.as_ref().map(|scope| scope.encode().parse().expect("it is plain ASCII"));
+        if let Some(scope) = &scope {
+            request.metadata_mut().insert(acts_for::HEADER, AsciiMetadataValue::clone(scope));
+        }
+
         // The member's bureau is known only after connecting. It decides whether the client signs a write.
         request.extensions_mut().insert(Route { member: Arc::clone(member), end });
         let reply = timeout(left + GRACE, send(channel, request)).await;
         let reply = reply.unwrap_or_else(|_| Err(Status::deadline_exceeded("no response in time")));
         match reply {
+            Ok(response)
+                if scope.is_some() && response.metadata().get(acts_for::HEADER) != scope.as_ref() =>
+            {
+                let message = "it does not know departments, and must be upgraded".to_owned();
+                Err(Fault::Bare { code: Code::Unavailable, message })
+            }
             Ok(response) => {
                 member.responded();
                 Ok(response.into_inner())

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::trust::{TRUST_BYTES_MAX, TrustFile};
-use muniment_core::{BureauNumber, UnixMillis};
+use muniment_core::{ActsFor, BureauNumber, UnixMillis};
 use muniment_io::now;
 use muniment_proto::bounds::RESPONSE_BYTES_MAX;
 use muniment_proto::header::Header;
@@ -31,11 +31,11 @@ const CLOCK_TOLERANCE_MS: u64 = 30_000;
 /// A client of one ledger.
 #[derive(Clone)]
 pub struct Client {
+    caller: Arc<Caller>,
     inner: Arc<Inner>,
 }
 
 struct Inner {
-    caller: Caller,
     verifier: Verifier,
     signer: Option<Signer>,
     pins: Pins,
@@ -49,8 +49,7 @@ struct Inner {
 
 impl std::fmt::Debug for Client {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let members: Vec<&str> =
-            self.inner.caller.members.iter().map(|member| member.address.as_str()).collect();
+        let members: Vec<&str> = self.caller.members.iter().map(|member| member.address.as_str()).collect();
         f.debug_struct("Client").field("ledger", &self.trust().ledger_id).field("members", &members).finish()
     }
 }
@@ -93,8 +92,8 @@ impl Client {
         let caller = Caller::new(options.endpoints.clone(), dialler, options.deadline, options.retry);
 
         Ok(Self {
+            caller: Arc::new(caller),
             inner: Arc::new(Inner {
-                caller,
                 verifier: Verifier::new(trust),
                 signer,
                 pins,
@@ -114,7 +113,7 @@ impl Client {
     /// # Errors
     /// If the client's bureau has a member, or another one is named already.
     pub fn trust_member(&self, trust_domain: &str) -> Result<(), OptionsError> {
-        self.inner.caller.trusted.name(trust_domain)
+        self.caller.trusted.name(trust_domain)
     }
 
     /// Lets a service fail at its start, instead of at its first call that has no proof.
@@ -122,13 +121,13 @@ impl Client {
     /// # Errors
     /// If a bureau without a member has not named one with [`Self::trust_member`].
     pub fn check_trusted_member(&self) -> Result<(), OptionsError> {
-        self.inner.caller.trusted.check_named()
+        self.caller.trusted.check_named()
     }
 
     /// From now on, not even the proven reads and the signed writes of this client and its clones fail over
     /// to other bureaus. Use it if they must not see which records are read, or for writes without a receipt.
     pub fn keep_to_own_bureau(&self) {
-        self.inner.caller.is_trusted_only.store(true, Ordering::Relaxed);
+        self.caller.is_trusted_only.store(true, Ordering::Relaxed);
     }
 
     #[doc(hidden)]
@@ -175,6 +174,26 @@ impl Client {
         self.inner.bureau
     }
 
+    /// The scope of a department's client. `None` if it acts for its whole bureau.
+    #[must_use]
+    pub fn acts_for(&self) -> Option<&ActsFor> {
+        self.caller.narrowed.as_ref().or_else(|| self.caller.dialler.department().map(|(_, scope)| scope))
+    }
+
+    /// The name in a certificate that has a scope. [Its streams](muniment_core::acts_for::owns_stream) depend on that.
+    #[must_use]
+    pub fn department_name(&self) -> Option<&str> {
+        self.caller.dialler.department().map(|(name, _)| name.as_str())
+    }
+
+    /// A client with the same connections, which nodes treat as if its certificate had this narrower scope. It
+    /// makes reads that are no streams, and writes only batches. It refuses a node that does not confirm the scope.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn narrowed_to(&self, acts_for: ActsFor) -> Self {
+        Self { caller: Arc::new(self.caller.narrowed_to(acts_for)), inner: Arc::clone(&self.inner) }
+    }
+
     /// The directory for this client's persistent state.
     #[must_use]
     pub fn state_dir(&self) -> Option<&Path> {
@@ -194,7 +213,7 @@ impl Client {
     }
 
     pub(crate) fn caller(&self) -> &Caller {
-        &self.inner.caller
+        &self.caller
     }
 
     pub(crate) fn pins(&self) -> &Pins {

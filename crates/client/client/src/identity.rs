@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muniment_core::ActsFor;
 use muniment_io::pem;
 use parking_lot::Mutex;
 use rustls::client::ResolvesClientCert;
@@ -20,6 +21,8 @@ pub(crate) struct Identity {
     provider: Arc<CryptoProvider>,
     /// The client's trust domain. It never changes during the client's lifetime.
     pub(crate) trust_domain: String,
+    /// The name and the scope of a department's certificate. They never change either.
+    pub(crate) department: Option<(String, ActsFor)>,
     /// Locked only to read or replace the value, never while reading files.
     current: Mutex<Arc<CertifiedKey>>,
 }
@@ -30,10 +33,11 @@ impl Identity {
         provider: &Arc<CryptoProvider>,
     ) -> Result<Arc<Self>, OptionsError> {
         let (key, trust_domain) = read(files, provider)?;
+        let department = department_of(&key);
         let files = files.clone();
         let provider = Arc::clone(provider);
         let current = Mutex::new(Arc::new(key));
-        Ok(Arc::new(Self { files, provider, trust_domain, current }))
+        Ok(Arc::new(Self { files, provider, trust_domain, department, current }))
     }
 
     /// Reloads the files. If they are unusable, as during a rotation, warns and keeps the old certificate.
@@ -57,8 +61,21 @@ impl Identity {
             let reason = format!("its trust domain is {found}, expected {}", self.trust_domain);
             return Err(fault(&self.files.certificate, &reason));
         }
+        if department_of(&key) != self.department {
+            return Err(fault(
+                &self.files.certificate,
+                &"its scope has changed: restart this program to use it",
+            ));
+        }
         Ok(key)
     }
+}
+
+fn department_of(key: &CertifiedKey) -> Option<(String, ActsFor)> {
+    let uri = uri_of(&key.cert[0]).ok()?;
+    let (id, acts_for) = ActsFor::split_uri(&uri).ok()?;
+
+    Some((id.rsplit_once('/')?.1.to_owned(), acts_for?))
 }
 
 /// Reads the certificate chain and key, and returns them with their trust domain.

@@ -102,6 +102,9 @@ impl Client {
 
     pub(crate) async fn submit_once(&self, prepared: &Prepared, wait_for: Level) -> Result<Submitted, Error> {
         const CALL: &str = "Submit";
+        // Single writes are combined for each connection, whatever their scopes.
+        assert!(self.caller().narrowed.is_none(), "a narrowed client writes only batches");
+
         let purpose = self.write_purpose(prepared.request_id);
         let reply = self
             .caller()

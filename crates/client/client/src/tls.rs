@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
+use muniment_core::acts_for::{ActsFor, ActsForError};
 use muniment_io::{dial, pem};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, verify_server_cert_signed_by_trust_anchor};
@@ -66,6 +67,8 @@ pub(crate) enum CertificateNameError {
     Malformed(String),
     #[error("the certificate's URI must be spiffe://<trust domain>/node/<name>, not {0:?}")]
     Name(String),
+    #[error("the certificate's scope is invalid: {0}")]
+    Scope(#[from] ActsForError),
     #[error("no CA is configured for the node's trust domain {0:?}")]
     UnknownDomain(String),
 }
@@ -122,6 +125,11 @@ impl Dialler {
     /// Whether the certificate is that of a bureau without a member.
     pub(crate) fn is_outside(&self) -> bool {
         self.identity.is_outside()
+    }
+
+    /// The name and the scope in a department's certificate.
+    pub(crate) fn department(&self) -> Option<&(String, ActsFor)> {
+        self.identity.department.as_ref()
     }
 
     /// The trust domain of the client's certificate.
@@ -242,7 +250,8 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, CertificateName
 /// The trust domain of a canonical `spiffe://<trust domain>/<role>/<name>`. A given `role` must match.
 pub(crate) fn trust_domain(uri: &str, role: Option<&str>) -> Result<String, CertificateNameError> {
     let wrong = || CertificateNameError::Name(uri.chars().take(120).collect());
-    let parts: Vec<&str> = uri.strip_prefix("spiffe://").ok_or_else(wrong)?.split('/').collect();
+    let (id, _) = ActsFor::split_uri(uri)?;
+    let parts: Vec<&str> = id.strip_prefix("spiffe://").ok_or_else(wrong)?.split('/').collect();
 
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
     let is_segment = |text: &str| {

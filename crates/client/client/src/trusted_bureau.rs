@@ -9,6 +9,7 @@ use std::sync::OnceLock;
 use crate::member::Member;
 use crate::options::OptionsError;
 
+#[derive(Clone)]
 pub(crate) enum TrustedBureau {
     /// The client's own, with this trust domain.
     Own(String),

@@ -24,7 +24,7 @@ use crate::ledger_metrics::COMMITTED;
 use crate::rate_limit::InFlight;
 use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
-use crate::{not_served, rights};
+use crate::{not_served, rights, scope};
 
 /// Validated records, ready to be passed to the node.
 pub(crate) enum Admitted {
@@ -76,6 +76,7 @@ pub(crate) fn decode_into(
 
     let kind = record::kind(record);
     kind.into_iter().try_for_each(|kind| check_role(service, caller, kind, record))?;
+    scope::check_write(service, caller, record)?;
     check_licence(service, record).map_err(|error| FieldError::from(error).within("record"))?;
     check_import_position(service, record)?;
 

@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Hash, Reason};
+use muniment_core::{ActsFor, BureauNumber, Hash, Reason};
 use muniment_peer::tls::{ConnectionInfo, Role};
+use muniment_state_machine::Department;
 
 use crate::request_validator::Identified;
 use crate::rights::Reader;
@@ -21,6 +22,8 @@ pub(crate) struct Caller {
     pub(crate) role: Role,
     /// Its name within the bureau. A replica passes it on.
     pub(crate) name: String,
+    /// Set if it acts for a part of its bureau. A replica passes it on.
+    pub(crate) acts_for: Option<ActsFor>,
     /// The SHA-256 of its certificate's public key. A replica passes it on, unless the caller is an outside one.
     pub(crate) key: Option<Hash>,
     /// Set if a replica calls in this caller's name. The role is then never `Admin`.
@@ -39,8 +42,12 @@ pub(crate) struct Forwarded {
 }
 
 impl Caller {
-    pub(crate) const fn reader(&self) -> Reader {
-        Reader { bureau: self.bureau, role: self.role }
+    pub(crate) fn reader(&self) -> Reader {
+        Reader { bureau: self.bureau, role: self.role, department: self.department() }
+    }
+
+    pub(crate) fn department(&self) -> Option<Department> {
+        self.acts_for.clone().map(|acts_for| Department { bureau: self.bureau, acts_for })
     }
 
     /// The SHA-256 of an outside caller's certificate.
@@ -91,6 +98,7 @@ impl Identified for ConnectionInfo {
             bureau: identity.bureau,
             role: identity.role,
             name,
+            acts_for: identity.acts_for.clone(),
             key: Some(Hash(identity.key)),
             forwarded: None,
         })

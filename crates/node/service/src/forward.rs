@@ -7,7 +7,7 @@ use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use http::HeaderValue;
-use muniment_core::{BureauNumber, Hash, Reason};
+use muniment_core::{ActsFor, BureauNumber, Hash, Reason};
 use muniment_peer::MemberLink;
 use muniment_peer::tls::{ConnectionInfo, Role};
 use muniment_proto::bounds::REQUEST_BYTES_MAX;
@@ -21,7 +21,8 @@ use crate::read_budget::{Lane, Lease};
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 
-/// Names the caller as `BUREAU/ROLE/NAME[/KEY]`. A member trusts it only from its own bureau's replicas.
+/// Names the caller as `BUREAU/ROLE[+ENTRY...]/NAME[/KEY]`. A member trusts it only from its own bureau's replicas.
+/// The scope is part of the role, so that a member which does not know scopes refuses the call.
 const HEADER: &str = "muniment-forwarded-for";
 
 /// The caller in whose name a replica has forwarded a request, if it has.
@@ -33,6 +34,10 @@ pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
     let bureau = parts.next()?.parse().ok()?;
     let role = parts.next()?;
     let name = parts.next()?;
+    let (role, acts_for) = match role.split_once('+') {
+        Some((role, entries)) => (role, Some(ActsFor::decode(&entries.replace('+', "/")).ok()?)),
+        None => (role, None),
+    };
     let role = Role::of_segment(role).filter(|role| *role != Role::Node)?;
     // Other characters could make the name look like further fields of a log line.
     name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-:".contains(&byte)).then_some(())?;
@@ -48,6 +53,7 @@ pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
         bureau: BureauNumber(bureau),
         role: if role == Role::Admin { Role::Client } else { role },
         name: name.to_owned(),
+        acts_for,
         key: parts.next().and_then(hash_of),
         forwarded: Some(forwarded),
     })
@@ -57,7 +63,10 @@ pub(crate) fn original_caller(request: &Request) -> Option<Caller> {
 fn header_of(caller: &Caller) -> Option<HeaderValue> {
     let key = caller.key.filter(|_| caller.outside_certificate().is_none());
     let key = key.map(|key| format!("/{key}")).unwrap_or_default();
-    format!("{}/{}/{}{key}", caller.bureau, caller.role, caller.name).try_into().ok()
+    let scope = caller.acts_for.as_ref().map(|scope| format!("+{}", scope.encode().replace('/', "+")));
+    let scope = scope.unwrap_or_default();
+
+    format!("{}/{}{scope}/{}{key}", caller.bureau, caller.role, caller.name).try_into().ok()
 }
 
 /// A replica's middleware, which forwards the calls that need its member. It runs after request validation.

@@ -81,6 +81,7 @@ mod refused;
 mod request_validator;
 mod restart_check;
 mod rights;
+mod scope;
 mod server;
 mod service;
 mod status_cache;

@@ -34,7 +34,7 @@ impl Access {
             Self::Clients => !matches!(role, Node),
             Self::Checkers => matches!(role, Admin | Client | Console | Clerk | Reader | Reporter | Checker),
             Self::Readers => matches!(role, Admin | Client | Console | Clerk | Reader),
-            Self::Writers => matches!(role, Admin | Client | Console | Clerk | Reporter | Stamper),
+            Self::Writers => matches!(role, Admin | Client | Console | Clerk | Reader | Reporter | Stamper),
             Self::Admins => matches!(role, Admin),
             Self::OwnNodes => matches!(role, Node),
         }

@@ -19,7 +19,6 @@ use tonic::{Code, Status};
 
 use crate::caller::Caller;
 use crate::deadline::Deadline;
-use crate::forward;
 use crate::ledger_access::LedgerAccess;
 use crate::metrics::Metrics;
 use crate::options::ServiceLimits;
@@ -29,6 +28,7 @@ use crate::read_budget::{Lane, ReadBudget};
 use crate::refused::Refused;
 use crate::service::Service;
 use crate::trace_log::{TraceLog, trace_id};
+use crate::{forward, scope};
 
 /// The largest message that is read: the largest batch, plus its framing and an admission.
 pub(crate) const MESSAGE_BYTES_MAX: usize = BATCH_BYTES_MAX + 256 * 1024;
@@ -98,6 +98,7 @@ impl RequestValidator {
         }
 
         let Some(caller) = caller else { return Ok(()) };
+        let caller = scope::narrowed(caller, request.headers())?;
         let deadline = Deadline::of(request.headers(), self.limits.call).map_err(|_| {
             let detail = "has passed or is malformed; nothing was done";
             let report = ErrorReport::new(Reason::InvalidRequest, format!("the call's deadline {detail}"));
@@ -163,6 +164,7 @@ pub(crate) async fn middleware(
     let method = permissions::methods().find(|method| *method == request.uri().path());
     let started = Instant::now();
     let trace = trace_id(request.headers());
+    let confirmation = scope::confirmation(request.headers());
 
     let handled = match validator.validate(&mut request).map(|()| method.and_then(permissions::lane_of)) {
         Ok(Some(Lane::Writes)) => validator.run_write(request, next).await,
@@ -170,7 +172,10 @@ pub(crate) async fn middleware(
         Ok(None) => Ok(next.run(request).await),
         Err(status) => Err(status),
     };
-    let response = handled.map_or_else(Status::into_http, with_details);
+    let mut response = handled.map_or_else(Status::into_http, with_details);
+    if let Some(confirmation) = confirmation {
+        response.headers_mut().insert(muniment_core::acts_for::HEADER, confirmation);
+    }
 
     let code = code_of(response.headers());
     let took = started.elapsed();

@@ -7,6 +7,8 @@ use muniment_core::record::is_import_stream;
 use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, Kind, Nature};
 use muniment_peer::tls::Role;
+use muniment_state_machine::state::entities::Authorisation;
+use muniment_state_machine::{Department, Reading, may_read_authorisation};
 
 /// What a gateway or a service reports. Corrections and replies are facts too, but change what others mean.
 const REPORTS: [Kind; 8] = [
@@ -60,6 +62,8 @@ pub(crate) fn may_submit(role: Role, kind: Kind) -> bool {
     match role {
         Role::Admin => true,
         Role::Client => !is_for_administrators(kind),
+        // Whoever can look up a person must record that.
+        Role::Console | Role::Clerk | Role::Reader if kind == Kind::LedgerRead => true,
         Role::Console => BY_STAFF.contains(&kind),
         Role::Clerk => BY_STAFF.contains(&kind) || BY_CLERKS.contains(&kind),
         Role::Reporter => REPORTS.contains(&kind),
@@ -104,15 +108,16 @@ pub(crate) fn asked_kinds(question: &Question) -> impl Iterator<Item = Kind> {
 }
 
 /// Who reads.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Reader {
     pub(crate) bureau: BureauNumber,
     pub(crate) role: Role,
+    pub(crate) department: Option<Department>,
 }
 
 impl Reader {
     /// Whether the role lets it read a record, if its bureau may.
-    pub(crate) fn may_read(self, kind: Kind, submitter: BureauNumber) -> bool {
+    pub(crate) fn may_read(&self, kind: Kind, submitter: BureauNumber) -> bool {
         let group = KindGroup::of(kind);
 
         group == KindGroup::Governance
@@ -127,9 +132,15 @@ impl Reader {
             }
     }
 
+    /// Whether it may see the state of a grant.
+    pub(crate) fn may_read_grant(&self, grant: &Authorisation, state: &Reading<'_>) -> bool {
+        let is_in_scope = |department: &Department| department.is_party_of(grant, state.names());
+        may_read_authorisation(grant, self.bureau, state) && self.department.as_ref().is_none_or(is_in_scope)
+    }
+
     /// Whether the role lets it read every record that a question can match. Otherwise the answer would tell
     /// it about their bodies.
-    pub(crate) fn may_read_matches(self, question: &Question) -> bool {
+    pub(crate) fn may_read_matches(&self, question: &Question) -> bool {
         let is_own = question.submitters == [self.bureau.0];
         let submitter = if is_own { self.bureau } else { BureauNumber(0) };
         asked_kinds(question).all(|kind| self.may_read(kind, submitter))

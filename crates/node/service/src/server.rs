@@ -281,6 +281,7 @@ fn client_policy(node: &Node, anonymous: bool, access: &Arc<LedgerAccess>) -> (S
         bureau: own.number,
         role: replica.role,
         name: replica.name.clone(),
+        acts_for: None,
         key: None,
         forwarded: None,
     };

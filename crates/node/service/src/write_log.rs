@@ -41,11 +41,12 @@ impl WriteLog {
     pub(crate) fn flush(&self) {
         let waiting = std::mem::take(&mut *self.0.lock());
 
-        for (Caller { bureau, role, name, key, forwarded }, leaves) in waiting {
+        for (Caller { bureau, role, name, acts_for, key, forwarded }, leaves) in waiting {
             for leaves in ranges(leaves).chunks(RANGES_PER_LINE) {
                 tracing::info!(
                     bureau = bureau.0,
                     caller = ?format!("{role}/{name}"),
+                    acts_for = acts_for.as_ref().map(|scope| tracing::field::debug(scope.to_string())),
                     key = key.map(display),
                     replica = forwarded.as_ref().map(|via| display(via.address)),
                     replica_key = forwarded.as_ref().map(|via| display(via.key)),

@@ -80,6 +80,7 @@ mod queries {
     pub mod question;
 }
 mod records {
+    pub mod acts_for;
     pub mod admission;
     pub mod batch;
     pub mod canonical;
@@ -135,12 +136,13 @@ pub use numbers::{
 pub use queries::{answer, question};
 pub use reason::Reason;
 pub use record::RecordError;
+pub use records::acts_for::ActsFor;
 pub use records::condition::Condition;
 pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{
-    admission, batch, canonical, cells, digest, follow_up, grant_index, identifier, limits, not_served,
-    parties, personal_data, schema, spelling, tag, terms,
+    acts_for, admission, batch, canonical, cells, digest, follow_up, grant_index, identifier, limits,
+    not_served, parties, personal_data, schema, spelling, tag, terms,
 };
 pub use trees::stub::{Stub, StubError};
 pub use trees::suite::{Hash, HashInputs, HashSuite, LeafHasher, Suite, Tree};

@@ -34,6 +34,7 @@
 mod applied;
 mod apply;
 mod check_access;
+mod department;
 mod holdings;
 pub mod judge;
 mod ledger;
@@ -55,6 +56,7 @@ pub use applied::{
 };
 pub use apply::untimely;
 pub use check_access::{CheckAccessError, Checked, check_access};
+pub use department::{Department, OutOfScope};
 pub use holdings::{Count, Holding};
 pub use ledger::Ledger;
 pub use licence_corrections::LicenceCorrections;

@@ -151,7 +151,7 @@ pub fn has_common_catalogue(rules: RulesVersion) -> bool {
 }
 
 /// Whether any bureau may read a change to a catalogue entry, if the change itself is not confidential.
-fn may_read_change(data_set: &String, state: &Reading<'_>) -> MayRead<'static> {
+pub(crate) fn may_read_change(data_set: &String, state: &Reading<'_>) -> MayRead<'static> {
     if !has_common_catalogue(state.head().rules) {
         return MayRead::No;
     }

@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use muniment_core::BureauNumber;
+use muniment_core::acts_for::{ActsForError, URI_SEGMENT};
+use muniment_core::{ActsFor, BureauNumber};
 use sha2::{Digest as _, Sha256};
 use thiserror::Error;
 use x509_parser::extensions::GeneralName;
@@ -18,7 +19,8 @@ const OUTSIDE: &str = "outside";
 /// The most characters of untrusted text that an error quotes.
 const SHOWN_MAX: usize = 120;
 
-/// A bearer's name in a certificate: `spiffe://<trust domain>/<role>/<name>`.
+/// A bearer's name in a certificate: `spiffe://<trust domain>/<role>/<name>`. A department's continues with
+/// `/acts-for/<entry>/...`, which a node that does not know scopes refuses.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SpiffeId {
     /// The bureau's trust domain.
@@ -27,6 +29,8 @@ pub struct SpiffeId {
     pub role: Role,
     /// The name: the second segment, 1 to 255 letters, digits, dots, hyphens and underscores.
     pub name: String,
+    /// The scope of a department. Without one, the bearer acts for the whole bureau.
+    pub acts_for: Option<ActsFor>,
 }
 
 /// The other end of a connection, after its certificate was verified.
@@ -40,6 +44,8 @@ pub struct Identity {
     pub role: Role,
     /// The name in the certificate.
     pub name: String,
+    /// The scope in the certificate.
+    pub acts_for: Option<ActsFor>,
     /// Fingerprint: SHA-256 of the certificate's DER.
     pub certificate: [u8; 32],
     /// SHA-256 of its `SubjectPublicKeyInfo`. Anyone can change the fingerprint, by negating a part of an
@@ -70,6 +76,12 @@ pub enum IdentityError {
         "the certificate's role {0:?} is not node, admin, client, console, reader, reporter, checker or stamper"
     )]
     UnknownRole(String),
+    /// The scope is invalid.
+    #[error("the certificate's scope is invalid: {0}")]
+    Scope(#[from] ActsForError),
+    /// The role serves the whole bureau.
+    #[error("a certificate with the role {0} serves the whole bureau, and cannot have a scope")]
+    ScopedRole(Role),
     /// No bureau of this ledger has that trust domain.
     #[error("no bureau of this ledger has the trust domain {0:?}")]
     UnknownTrustDomain(String),
@@ -79,7 +91,12 @@ impl SpiffeId {
     /// The name of a node.
     #[must_use]
     pub fn node(trust_domain: &str, name: &str) -> Self {
-        Self { trust_domain: trust_domain.to_owned(), role: Role::Node, name: name.to_owned() }
+        Self {
+            trust_domain: trust_domain.to_owned(),
+            role: Role::Node,
+            name: name.to_owned(),
+            acts_for: None,
+        }
     }
 
     /// The name that a bureau's read replicas share. Clients accept it as a node's. Peers do not, because a
@@ -95,14 +112,19 @@ impl SpiffeId {
         Self::node(trust_domain, &format!("{code}-backup"))
     }
 
-    /// Parses an ID in its canonical form: no other letter case, query, port or further segment.
+    /// Parses an ID in its canonical form: no other letter case, query or port, and no further segment but a scope's.
     ///
     /// # Errors
-    /// [`IdentityError::NotSpiffe`] or [`IdentityError::UnknownRole`].
+    /// If it is no such ID, or its role or scope is invalid.
     pub fn parse(uri: &str) -> Result<Self, IdentityError> {
-        let [trust_domain, segment, name] = segments(uri)?;
+        let (id, acts_for) = ActsFor::split_uri(uri)?;
+        let [trust_domain, segment, name] = segments(id)?;
         let role = Role::of_segment(segment).ok_or_else(|| IdentityError::UnknownRole(shown(segment)))?;
-        Ok(Self { trust_domain: trust_domain.to_owned(), role, name: name.to_owned() })
+
+        if acts_for.is_some() && !role.may_have_scope() {
+            return Err(IdentityError::ScopedRole(role));
+        }
+        Ok(Self { trust_domain: trust_domain.to_owned(), role, name: name.to_owned(), acts_for })
     }
 
     /// Reads the one URI name of a certificate. Nothing is verified here: [`super::Trust::verify`] does that.
@@ -116,20 +138,32 @@ impl SpiffeId {
 
 impl fmt::Display for SpiffeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "spiffe://{}/{}/{}", self.trust_domain, self.role, self.name)
+        write!(f, "spiffe://{}/{}/{}", self.trust_domain, self.role, self.name)?;
+        self.acts_for.iter().try_for_each(|scope| write!(f, "/{URI_SEGMENT}/{}", scope.encode()))
     }
 }
 
 impl Identity {
     pub(super) fn new(bureau: BureauNumber, id: SpiffeId, der: &[u8], is_former: bool) -> Self {
-        let SpiffeId { trust_domain, role, name } = id;
+        let SpiffeId { trust_domain, role, name, acts_for } = id;
         let certificate = Sha256::digest(der).into();
         let (key, expires_at) = parse_x509_certificate(der)
             .map(|(_, parsed)| {
                 (Sha256::digest(parsed.public_key().raw).into(), parsed.validity().not_after.timestamp())
             })
             .expect("its name was read from it");
-        Self { bureau, trust_domain, role, name, certificate, key, expires_at, is_former, is_outside: false }
+        Self {
+            bureau,
+            trust_domain,
+            role,
+            name,
+            acts_for,
+            certificate,
+            key,
+            expires_at,
+            is_former,
+            is_outside: false,
+        }
     }
 
     /// The identity that a certificate claims, if its URI is `spiffe://<domain>/outside/<bureau number>`.
@@ -137,16 +171,25 @@ impl Identity {
         let uri = only_uri(der).ok()?;
         let [trust_domain, OUTSIDE, name] = segments(&uri).ok()? else { return None };
         let bureau = name.parse().ok().map(BureauNumber).filter(|bureau| bureau.to_string() == name)?;
-        let id =
-            SpiffeId { trust_domain: trust_domain.to_owned(), role: Role::Client, name: name.to_owned() };
+        let id = SpiffeId {
+            trust_domain: trust_domain.to_owned(),
+            role: Role::Client,
+            name: name.to_owned(),
+            acts_for: None,
+        };
         Some(Self { is_outside: true, ..Self::new(bureau, id, der, false) })
     }
 
     /// The name as it is written in the certificate, unless that is an outside one.
     #[must_use]
     pub fn spiffe_id(&self) -> SpiffeId {
-        let Self { trust_domain, role, name, .. } = self;
-        SpiffeId { trust_domain: trust_domain.clone(), role: *role, name: name.clone() }
+        let Self { trust_domain, role, name, acts_for, .. } = self;
+        SpiffeId {
+            trust_domain: trust_domain.clone(),
+            role: *role,
+            name: name.clone(),
+            acts_for: acts_for.clone(),
+        }
     }
 }
 
@@ -214,8 +257,19 @@ mod tests {
     #[test]
     fn an_id_round_trips_through_its_text() {
         for role in Role::ALL {
-            let id = SpiffeId { trust_domain: "hefei.example".to_owned(), role, name: "erp-1".to_owned() };
-            assert_eq!(SpiffeId::parse(&id.to_string()), Ok(id));
+            let id = SpiffeId {
+                trust_domain: "hefei.example".to_owned(),
+                role,
+                name: "erp-1".to_owned(),
+                acts_for: None,
+            };
+            assert_eq!(SpiffeId::parse(&id.to_string()), Ok(id.clone()));
+
+            let scoped = SpiffeId { acts_for: ActsFor::new(["org:health", "org:cdc-*"]).ok(), ..id };
+            let is_bureau_wide = matches!(role, Role::Node | Role::Admin | Role::Stamper);
+            let expected =
+                if is_bureau_wide { Err(IdentityError::ScopedRole(role)) } else { Ok(scoped.clone()) };
+            assert_eq!(SpiffeId::parse(&scoped.to_string()), expected);
         }
     }
 

@@ -61,6 +61,12 @@ impl Role {
         Self::ALL.into_iter().find(|role| role.segment() == segment)
     }
 
+    /// Whether a department can have it.
+    #[must_use]
+    pub const fn may_have_scope(self) -> bool {
+        !matches!(self, Self::Node | Self::Admin | Self::Stamper)
+    }
+
     /// The roles that call the public API.
     pub fn callers() -> impl Iterator<Item = Self> {
         Self::ALL.into_iter().filter(|role| *role != Self::Node)

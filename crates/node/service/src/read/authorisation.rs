@@ -1,17 +1,19 @@
 //! `GetAuthorisation`: an authorisation as the rules see it.
 
-use muniment_core::{BureauNumber, LeafIndex, Reason, UnixMillis, v1 as records};
+use muniment_core::{LeafIndex, Reason, UnixMillis, v1 as records};
 use muniment_proto::bounds::RESPONSE_BYTES_MAX;
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
+use muniment_state_machine::Reading;
 use muniment_state_machine::state::entities::{Authorisation, AuthorisationVersion, Suspension};
 use muniment_state_machine::state::period::Period;
-use muniment_state_machine::{Reading, may_read_authorisation};
 use prost::Message as _;
 
 use crate::read::read_state;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
+use crate::rights::Reader;
+use crate::scope;
 use crate::service::Service;
 
 /// The state of the authorisation that was granted at a leaf.
@@ -22,22 +24,22 @@ pub(crate) async fn get_authorisation(
 ) -> ApiResult<v1::GetAuthorisationResponse> {
     let view = service.view(request.stale_ok.into(), call.deadline).await?;
     let header = Some(service.header_at(view.size));
-    let caller = call.caller.bureau;
-    let response = read_state(view, move |state| page(state, caller, &request)).await?;
+    let caller = call.caller.reader();
+    let response = read_state(view, move |state| page(state, &caller, &request)).await?;
     Ok(v1::GetAuthorisationResponse { header, ..response })
 }
 
 fn page(
     state: &Reading<'_>,
-    caller: BureauNumber,
+    caller: &Reader,
     request: &v1::GetAuthorisationRequest,
 ) -> ApiResult<v1::GetAuthorisationResponse> {
     let leaf = LeafIndex(request.leaf_index);
     let authorisation = state.get::<Authorisation>(&leaf);
     let authorisation = authorisation
         .ok_or_else(|| Refused::not_found(format!("leaf {leaf} is not an authorisation grant")))?;
-    if !may_read_authorisation(authorisation, caller, state) {
-        return Err(not_a_party());
+    if !caller.may_read_grant(authorisation, state) {
+        return Err(not_a_party(caller));
     }
 
     // Versions are only ever appended, so a position stays valid between calls.
@@ -81,7 +83,11 @@ fn within_limit(
 }
 
 /// The error for a caller that may not read an authorisation.
-pub(crate) fn not_a_party() -> Refused {
+pub(crate) fn not_a_party(caller: &Reader) -> Refused {
+    if let Some(department) = &caller.department {
+        return scope::refusal(department, "none of those is a party to the authorisation");
+    }
+
     let message = "the caller's bureau is not a party to the authorisation, an auditor or a supervisor";
     Refused::new(Reason::NotPermitted, message)
 }

@@ -10,12 +10,11 @@ use std::time::Duration;
 use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::record::{self, SCHEMA_VERSION};
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, LeafIndex, UnixMillis, Verdict, v1 as records};
+use muniment_core::{LeafIndex, UnixMillis, Verdict, v1 as records};
 use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
 use muniment_proto::v1::check_access_request::Access;
 use muniment_raft::{LedgerView, ReadError};
-use muniment_state_machine::may_read_authorisation;
 use muniment_state_machine::rules::LicenceStatus;
 use muniment_state_machine::state::entities::Authorisation;
 use tokio::time::timeout;
@@ -27,6 +26,8 @@ use crate::read::{blocking, read_state};
 use crate::read_budget::Lease;
 use crate::refused::ApiResult;
 use crate::request_validator::Call;
+use crate::rights::Reader;
+use crate::scope;
 use crate::service::Service;
 
 /// The placeholder for an exchange ID that the caller does not know yet.
@@ -46,6 +47,7 @@ const LONG_SPAN_TIMEOUT: Duration = Duration::from_millis(500);
 pub(super) struct Plan {
     pub(super) record: records::Record,
     pub(super) body: Body,
+    pub(super) caller: Reader,
 }
 
 impl Plan {
@@ -58,7 +60,11 @@ impl Plan {
             _ => {}
         }
 
-        Self { record: records::Record { body: Some(body.clone()), ..self.record.clone() }, body }
+        Self {
+            record: records::Record { body: Some(body.clone()), ..self.record.clone() },
+            body,
+            caller: self.caller.clone(),
+        }
     }
 }
 
@@ -228,16 +234,23 @@ pub(super) fn checked_plan(
 
     record::check(&record, None).map_err(FieldError::from)?;
     record::check_rules(&record, view.state.head().rules).map_err(FieldError::from)?;
+
+    let caller = call.caller.reader();
+    if let Some(department) = &caller.department
+        && !department.is_named_in(&record, view.state.names())
+    {
+        return Err(scope::refusal(department, "a check must name one of those parties"));
+    }
+
     check_licence(service, &record).map_err(FieldError::from)?;
-    Ok(Plan { record, body })
+    Ok(Plan { record, body, caller })
 }
 
 async fn judge(plan: &Plan, view: Arc<LedgerView>, occurred_at: records::Time) -> ApiResult<Judged> {
-    let Plan { mut record, body } = plan.clone();
+    let Plan { mut record, body, caller } = plan.clone();
     record.occurred_at = Some(occurred_at);
 
     let at = UnixMillis(occurred_at.from_ms);
-    let caller = BureauNumber(record.submitter);
     let cited = match &body {
         Body::AccessExecuted(body) => body.authorisation,
         Body::DataDelivered(body) => body.authorisation,
@@ -248,11 +261,11 @@ async fn judge(plan: &Plan, view: Arc<LedgerView>, occurred_at: records::Time) -
     read_state(Arc::clone(&view), move |state| {
         // Otherwise anyone could learn the authorisation's terms from the flags of repeated checks.
         let known = cited.and_then(|leaf| state.get::<Authorisation>(&LeafIndex(leaf.index)));
-        if known.is_some_and(|known| !may_read_authorisation(known, caller, state)) {
-            return Err(not_a_party());
+        if known.is_some_and(|known| !caller.may_read_grant(known, state)) {
+            return Err(not_a_party(&caller));
         }
 
-        let checked = muniment_state_machine::check_access(state, &record, &body, caller, now(&view))?;
+        let checked = muniment_state_machine::check_access(state, &record, &body, caller.bureau, now(&view))?;
         let newest_terms = known.and_then(|known| known.versions.last());
         Ok(Judged {
             verdict: checked.objections(),

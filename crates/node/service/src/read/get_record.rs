@@ -38,8 +38,8 @@ pub(crate) async fn get_record(
         let reader = LeafReader { view: &own_view, index: &index, caller, decode: request.decode };
         let stub = reader.stub(leaf)?;
         // A limited certificate learns nothing of cases.
-        let is_closing =
-            stub.kind == Kind::CaseClosed.number() && caller.may_read(Kind::CaseClosed, stub.submitter);
+        let is_closing = stub.kind == Kind::CaseClosed.number()
+            && reader.caller.may_read(Kind::CaseClosed, stub.submitter);
         Ok((reader.stored(leaf, &stub)?, if is_closing { told_closing(&reader, leaf)? } else { None }))
     })
     .await?;
@@ -57,7 +57,19 @@ pub(crate) async fn get_record(
 
 fn told_closing(reader: &LeafReader<'_>, closing: LeafIndex) -> ApiResult<Option<ToldClosing>> {
     let caller = reader.caller.bureau;
-    reader.view.state.read(|state| muniment_state_machine::told_closing(reader, closing, caller, state))?
+    let told = reader
+        .view
+        .state
+        .read(|state| muniment_state_machine::told_closing(reader, closing, caller, state))?;
+    let Some(mut told) = told? else { return Ok(None) };
+
+    // A department learns only of its own records.
+    for leaves in [&mut told.leaves, &mut told.corrections] {
+        for leaf in std::mem::take(leaves) {
+            leaves.extend(reader.may_read_leaf(leaf)?.then_some(leaf));
+        }
+    }
+    Ok(Some(told).filter(|told| !told.leaves.is_empty()))
 }
 
 fn dismissal(told: &ToldClosing) -> Option<v1::Dismissal> {

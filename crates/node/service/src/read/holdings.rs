@@ -20,6 +20,7 @@ use tokio::time::timeout;
 use crate::read::blocking_for_node;
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
+use crate::scope;
 use crate::service::Service;
 
 const UNOWNED_NAMES_MAX: usize = 1_024;
@@ -65,6 +66,10 @@ pub(crate) async fn count_holdings(
     call: &Call,
     request: v1::CountHoldingsRequest,
 ) -> ApiResult<v1::CountHoldingsResponse> {
+    if let Some(department) = call.caller.department() {
+        return Err(scope::refusal(&department, "holdings are counted for whole bureaus"));
+    }
+
     let callers @ (own, is_admin) = (call.caller.bureau, call.caller.lacks_admin().is_none());
     // A call that waits must not keep a view of the state.
     let mut unfinished = service.counts.enter(callers, call.deadline.left() / 2).await?;

@@ -37,7 +37,12 @@ struct Body {
 impl<'a> LeafReader<'a> {
     /// A reader for the node's own searches, which serve no bodies.
     pub(crate) const fn of_node(view: &'a LedgerView, index: &'a SecondaryIndex) -> Self {
-        Self { view, index, caller: Reader { bureau: BureauNumber(0), role: Role::Node }, decode: false }
+        Self {
+            view,
+            index,
+            caller: Reader { bureau: BureauNumber(0), role: Role::Node, department: None },
+            decode: false,
+        }
     }
 
     /// Returns NOT_FOUND for a leaf beyond the view.
@@ -165,7 +170,19 @@ impl<'a> LeafReader<'a> {
         if !kind.is_some_and(|kind| self.caller.may_read(kind, BureauNumber(record.submitter))) {
             return Ok(false);
         }
-        self.view.state.read(|state| may_read_among(self, record, leaf, self.caller.bureau, state))?
+
+        self.view.state.read(|state| {
+            let bureau_may = may_read_among(self, record, leaf, self.caller.bureau, state)?;
+            match &self.caller.department {
+                Some(department) if bureau_may => department.may_read(self, record, leaf, state),
+                _ => Ok(bureau_may),
+            }
+        })?
+    }
+
+    /// As [`Self::may_read`], for a leaf that has not been read.
+    pub(crate) fn may_read_leaf(&self, leaf: LeafIndex) -> ApiResult<bool> {
+        self.may_read(leaf, self.decoded(leaf, &self.stub(leaf)?)?.2.as_ref())
     }
 
     /// A leaf's blind, bytes and record. Only the checksum of its frame is verified.

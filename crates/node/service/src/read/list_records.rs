@@ -151,7 +151,8 @@ impl Scan {
 
     /// Examines the index's candidates in order until a limit is reached, and returns those that match the filter.
     fn run(&self, view: &LedgerView, leaves: Range<LeafIndex>, limits: ScanLimits) -> ApiResult<Scanned> {
-        let reader = LeafReader { view, index: &self.index, caller: self.caller, decode: self.decode };
+        let reader =
+            LeafReader { view, index: &self.index, caller: self.caller.clone(), decode: self.decode };
         let from = reader.first_accepted(leaves.clone(), self.filter.accepted_at.start)?;
         let question = self.question();
         let wanted = Wanted {

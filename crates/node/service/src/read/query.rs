@@ -18,11 +18,12 @@ use tracing::instrument;
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
 use super::proofs::{not_cosigned, prove_error, view_at_size};
-use super::search::search;
+use super::search::{search, search_among};
 use super::{blocking, read_state};
 use crate::refused::{ApiResult, Refused};
 use crate::request_validator::Call;
 use crate::rights::Reader;
+use crate::scope;
 use crate::service::Service;
 
 /// How long a query waits for the index to reach the newest leaves, before it scans them instead.
@@ -40,7 +41,9 @@ pub(crate) async fn query(
 
     let is_open = request.by_days && question.is_by_days();
     let caller = call.caller.reader();
-    let scope = if is_open { Scope::Ledger } else { permitted(&view, &question, caller).await? };
+    let is_filtered = request.unproven && caller.department.is_some() && question.is_lookup_by(caller.bureau);
+    let scope =
+        if is_open { Scope::Ledger } else { permitted(&view, &question, &caller, is_filtered).await? };
 
     let from = LeafIndex(request.from_leaf);
     if from.0 >= size.0 {
@@ -57,13 +60,18 @@ pub(crate) async fn query(
     let index = service.index.clone();
     let own_view = Arc::clone(&view);
     let requested = question.clone();
+    let searcher = caller.clone();
     let (root, mut matches) = blocking(move || {
         let limits = ScanLimits { records, bytes: RECORDS_BYTES_MAX };
         let root = tree.root(&own_view.files).map_err(prove_error)?;
-        let matches = search(&index, &own_view, &requested, scope, from..size.next_leaf(), limits)?;
+        let reader = LeafReader { view: &own_view, index: &index, caller: searcher, decode: false };
+
+        let is_shown =
+            |leaf, record: Option<&_>| if is_filtered { reader.may_read(leaf, record) } else { Ok(true) };
+        let matches =
+            search_among(&index, &own_view, &requested, scope, from..size.next_leaf(), limits, is_shown)?;
         if scope == Scope::Authorisations {
             // With the leaf at which the page ends, since that may be the next match.
-            let reader = LeafReader { view: &own_view, index: &index, caller, decode: false };
             refuse_early_citations(&reader, &requested, from..LeafIndex(matches.until.0 + 1))?;
         }
         Ok((root, matches))
@@ -102,11 +110,12 @@ pub(crate) async fn query(
     })
 }
 
-/// Fails unless the caller may ask the question.
+/// Fails unless the caller may ask the question. A filtered answer has only what the caller may read.
 async fn permitted(
     view: &Arc<LedgerView>,
     question: &evidence::Question,
-    caller: Reader,
+    caller: &Reader,
+    is_filtered: bool,
 ) -> ApiResult<Scope> {
     if question.needs_records() && !caller.may_read_matches(question) {
         let message = format!(
@@ -118,7 +127,16 @@ async fn permitted(
     }
 
     let asked = question.clone();
-    let scope = read_state(Arc::clone(view), move |state| Ok(may_ask(&asked, caller.bureau, state))).await?;
+    if let Some(department) = caller.department.clone().filter(|_| !is_filtered) {
+        let why = "name one of those parties as the provider or the consumer, or an authorisation of theirs";
+        return read_state(Arc::clone(view), move |state| {
+            department.may_ask(&asked, state).ok_or_else(|| scope::refusal(&department, why))
+        })
+        .await;
+    }
+
+    let bureau = caller.bureau;
+    let scope = read_state(Arc::clone(view), move |state| Ok(may_ask(&asked, bureau, state))).await?;
     scope.ok_or_else(|| {
         let message = "only auditors and supervisors may ask this. Restrict the question to your own bureau as \
                        provider, consumer or submitter, or to authorisations that it is a party to";
@@ -144,7 +162,7 @@ fn refuse_early_citations(
             let found =
                 search(reader.index, reader.view, &citing, Scope::Authorisations, range.clone(), limits)?;
             for leaf in found.leaves {
-                if !reader.may_read(leaf, reader.decoded(leaf, &reader.stub(leaf)?)?.2.as_ref())? {
+                if !reader.may_read_leaf(leaf)? {
                     let message = format!(
                         "leaf {leaf} cited authorisation {grant} before it was granted, and is withheld from the \
                          caller. Ask for the records that were accepted from the time of leaf {grant} on \

@@ -25,6 +25,19 @@ pub(crate) fn search(
     range: Range<LeafIndex>,
     limits: ScanLimits,
 ) -> ApiResult<Matches> {
+    search_among(index, view, question, scope, range, limits, |_, _| Ok(true))
+}
+
+/// As [`search`], for the matches that `is_shown` accepts. The page's end reveals no other.
+pub(super) fn search_among(
+    index: &SecondaryIndex,
+    view: &LedgerView,
+    question: &v1::Question,
+    scope: Scope,
+    range: Range<LeafIndex>,
+    limits: ScanLimits,
+    is_shown: impl Fn(LeafIndex, Option<&v1::Record>) -> ApiResult<bool>,
+) -> ApiResult<Matches> {
     let reader = LeafReader::of_node(view, index);
     let v1::Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
     let start = reader.first_accepted(range.clone(), UnixMillis(from_ms))?;
@@ -39,7 +52,7 @@ pub(crate) fn search(
         let stub = reader.stub(leaf)?;
         if question.admits(&stub) {
             let (_, content, record) = reader.decoded(leaf, &stub)?;
-            if question.matches(&stub, record.as_ref()) {
+            if question.matches(&stub, record.as_ref()) && is_shown(leaf, record.as_ref())? {
                 // A page that ended at a mere candidate would show the caller what the index knows of it.
                 if leaves.len() >= limits.records || bytes >= limits.bytes {
                     return Ok(Matches { leaves, until: leaf });

@@ -6,6 +6,7 @@ mod access;
 mod authorities;
 mod cluster;
 mod connections;
+mod departments;
 mod frames;
 mod index_costs;
 mod index_faults;

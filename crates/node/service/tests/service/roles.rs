@@ -220,9 +220,9 @@ async fn write_specimens(cluster: &Cluster) {
 }
 
 /// Whether each leaf's body is served. All read calls must agree.
-async fn served(client: &mut Ledger) -> Vec<(Stub, bool)> {
+pub(crate) async fn served(client: &mut Ledger) -> Vec<(Stub, bool)> {
     let listed = client.list_records(v1::ListRecordsRequest::default()).await.unwrap().into_inner().records;
-    let question = Some(Question { submitters: vec![1, 2], ..Default::default() });
+    let question = Some(Question { submitters: vec![1, 2, 3], ..Default::default() });
     let answer =
         client.query(v1::QueryRequest { question, ..Default::default() }).await.unwrap().into_inner();
     let mut watch = client.watch_records(v1::WatchRecordsRequest::default()).await.unwrap().into_inner();

@@ -5,7 +5,7 @@ use thiserror::Error;
 use crate::limits::IDENTIFIER_BYTES_MAX;
 use crate::terms::{Field, Term, terms_of};
 use crate::v1::{Period, Question, Record};
-use crate::{Hash, Kind, Stub, Suite, canonical, record};
+use crate::{BureauNumber, Hash, Kind, Stub, Suite, canonical, record};
 
 /// The maximum number of values in one list of a question.
 pub const VALUES_MAX: usize = 64;
@@ -103,6 +103,14 @@ impl Question {
         self.occurred.is_some_and(is_days) && self.term_lists().is_empty()
     }
 
+    /// Whether it looks up single exchanges, licences or persons among what a bureau has submitted. A department may ask
+    /// that without naming a party, if it wants no signatures: its answer then lacks the other departments' matches.
+    #[must_use]
+    pub fn is_lookup_by(&self, bureau: BureauNumber) -> bool {
+        let has_key = !self.exchanges.is_empty() || self.misses_confidential();
+        has_key && self.submitters == [bureau.0]
+    }
+
     /// Whether confidential records are left out, because they lack the index terms that it asks for.
     #[must_use]
     pub const fn misses_confidential(&self) -> bool {
@@ -155,7 +163,7 @@ mod tests {
     use super::*;
     use crate::v1::record::Body;
     use crate::v1::{AccessExecuted, Leaf, Time, Visibility};
-    use crate::{BureauNumber, Flag, RetentionClass, RulesVersion, UnixMillis, Verdict};
+    use crate::{Flag, RetentionClass, RulesVersion, UnixMillis, Verdict};
 
     fn leaf() -> (Stub, Record) {
         let access = AccessExecuted {

@@ -6,7 +6,7 @@ use muniment_proto::field_error::FieldError;
 use muniment_proto::v1;
 use muniment_state_machine::state::entities::{Authorisation, CatalogueEntry};
 use muniment_state_machine::state::names::Names;
-use muniment_state_machine::{Checked, Reading, Scope, check_access, may_read_authorisation};
+use muniment_state_machine::{Checked, Reading, Scope, check_access};
 use parking_lot::RwLock;
 
 use super::dossier::{Dossier, Party};
@@ -197,7 +197,7 @@ impl<'a> Transfer<'a> {
         state: &Reading<'_>,
         now: UnixMillis,
     ) -> ApiResult<Checked> {
-        let Plan { record, body } = plan.citing(citation.map(|leaf| records::Leaf { index: leaf.0 }));
+        let Plan { record, body, .. } = plan.citing(citation.map(|leaf| records::Leaf { index: leaf.0 }));
         Ok(check_access(state, &record, &body, self.caller, now)?)
     }
 }
@@ -215,7 +215,7 @@ fn closest_first(
     let mut judged = Vec::new();
     for &Candidate { leaf, is_unconfirmed } in grants.iter().rev() {
         let grant = state.get::<Authorisation>(&leaf);
-        let Some(grant) = grant.filter(|grant| may_read_authorisation(grant, transfer.caller, state)) else {
+        let Some(grant) = grant.filter(|grant| plan.caller.may_read_grant(grant, state)) else {
             continue;
         };
 

@@ -30,7 +30,7 @@ pub(crate) async fn list_dossiers(
     let index = service.index.clone();
     let caller = call.caller.reader();
     let response = blocking(move || {
-        let chosen = selection.choose(&table.read(), &view, caller.bureau);
+        let chosen = selection.choose(&table.read(), &view, &caller);
         let incomplete_bureaus = table.read().incomplete_bureaus().map(|bureau| bureau.0).collect();
 
         let reader = LeafReader { view: &view, index: &index, caller, decode: false };

@@ -16,6 +16,7 @@ use muniment_state_machine::{has_common_catalogue, is_overseer};
 use super::dossier::{Dossier, Party};
 use super::table::{FIRST_KINDS, Table};
 use super::text::SearchText;
+use crate::rights::Reader;
 
 /// The least similarity, from 0 to 100, of an entry that does not contain the text.
 const SIMILARITY_MIN: usize = 40;
@@ -68,7 +69,7 @@ impl TryFrom<v1::ListDossiersRequest> for Selection {
 }
 
 impl Selection {
-    pub(super) fn choose(&self, table: &Table, view: &LedgerView, caller: BureauNumber) -> Chosen {
+    pub(super) fn choose(&self, table: &Table, view: &LedgerView, caller: &Reader) -> Chosen {
         let Self { request, kind, text, .. } = self;
         let names = view.state.names();
         let end = view.size.next_leaf();
@@ -84,11 +85,18 @@ impl Selection {
         };
 
         // Rights come first, so that neither a page's end nor the time taken depends on a withheld title.
-        let reads_all = view.state.get::<Bureau>(&caller).is_some_and(is_overseer);
+        let reads_all = view.state.get::<Bureau>(&caller.bureau).is_some_and(is_overseer);
         let is_common = *kind == Kind::CataloguePublished && has_common_catalogue(view.state.head().rules);
         let is_visible = |dossier: &&Dossier| {
             let is_open_to_all = is_common && dossier.supervisor.is_none();
-            reads_all || is_open_to_all || concerns(dossier, caller, names)
+            let is_in_scope = caller.department.as_ref().is_none_or(|department| {
+                dossier
+                    .recipients()
+                    .chain([&dossier.provider])
+                    .any(|party| department.has(&party.name, names))
+            });
+
+            is_open_to_all || is_in_scope && (reads_all || concerns(dossier, caller.bureau, names))
         };
         let matching = candidates
             .take_while(|dossier| dossier.leaf < end && dossier.leaf <= last)
