@@ -47,7 +47,7 @@ impl Library {
     pub(super) const fn warm_up(self) -> &'static str {
         match self {
             Self::Go | Self::Rust => "2",
-            Self::Java => "40",
+            Self::Java => "70",
         }
     }
 }
