@@ -7,7 +7,7 @@ use futures::{FutureExt as _, TryStreamExt as _};
 use muniment_client::{Answer, Class, Client, LedgerRecord, ListOptions, QueryError, QueryOptions};
 use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::Question;
-use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, RulesVersion, UnixMillis};
+use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, Reason, RulesVersion, UnixMillis};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, RecordFilter};
@@ -57,14 +57,10 @@ impl Source for Ledger<'_> {
                 };
             }
 
-            match Box::pin(self.ask(&question)).await.map_err(Error::from) {
-                // An empty ledger answers no query.
-                Err(error) if self.proof == Proof::OwnBureau && error.is_not_found() => Ok(Basis {
-                    extent: "as the ledger is empty; NOT PROVEN COMPLETE".to_owned(),
-                    ..Basis::default()
-                }),
-                answer => self.read(answer?, &mut visit).await,
+            if self.is_department_lookup(&question) {
+                return Box::pin(self.look_up(&question, &mut visit)).await;
             }
+            self.query(&question, &mut visit).await
         }
         .boxed()
     }
@@ -127,6 +123,10 @@ impl Source for Ledger<'_> {
         self.client.bureau()
     }
 
+    fn acts_for(&self) -> Option<&ActsFor> {
+        self.client.acts_for()
+    }
+
     fn now(&self) -> UnixMillis {
         muniment_io::now()
     }
@@ -144,6 +144,38 @@ impl Ledger<'_> {
             // A recovered archive may lack the leaf.
             Err(error) => error.reason() != Some(Reason::NotFound),
         }
+    }
+
+    async fn query(&self, question: &Question, visit: VisitWhile<'_>) -> Result<Basis> {
+        match Box::pin(self.ask(question)).await.map_err(Error::from) {
+            // An empty ledger answers no query.
+            Err(error) if self.proof == Proof::OwnBureau && error.is_not_found() => Ok(Basis {
+                extent: "as the ledger is empty; NOT PROVEN COMPLETE".to_owned(),
+                ..Basis::default()
+            }),
+            answer => self.read(answer?, visit).await,
+        }
+    }
+
+    fn is_department_lookup(&self, question: &Question) -> bool {
+        self.acts_for().is_some() && self.caller().is_some_and(|bureau| question.is_lookup_by(bureau))
+    }
+
+    /// A department's search among its bureau's records. A proof would show a sibling's matches, so there is one only
+    /// if the question names the department's own parties or grants.
+    async fn look_up(&self, question: &Question, visit: VisitWhile<'_>) -> Result<Basis> {
+        let Question { providers, consumers, authorisations, .. } = question;
+        let may_name_own = !(providers.is_empty() && consumers.is_empty() && authorisations.is_empty());
+
+        if self.proof == Proof::Quorum && may_name_own {
+            match Box::pin(self.ask(question)).await.map_err(Error::from) {
+                Err(error) if error.is_not_permitted() => {}
+                answer => return self.read(answer?, visit).await,
+            }
+        }
+
+        let basis = Self { proof: Proof::OwnBureau, ..*self }.query(question, visit).await?;
+        Ok(Basis { extent: format!("only in the department's scope, {}", basis.extent), ..basis })
     }
 
     /// A list selects only by stubs, so it would read all accesses for those of one grant or one day. This

@@ -8,7 +8,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::ToldClosing;
 use muniment_core::roster::Roster;
 use muniment_core::v1::Question;
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
 use serde::Serialize;
 
@@ -22,7 +22,7 @@ pub type Visit<'a> = &'a mut (dyn FnMut(&LedgerRecord) -> Result<()> + Send);
 /// The same, for a scan that may end early.
 pub type VisitWhile<'a> = &'a mut (dyn FnMut(&LedgerRecord) -> Result<ControlFlow<()>> + Send);
 
-/// A ledger's records, as one bureau may read them.
+/// A ledger's records, as one bureau or one of its departments may read them.
 pub trait Source: Sync {
     /// Visits the matches in leaf order; those that the caller may not read are withheld. Without index
     /// terms, `occurred` must be whole UTC days. The result's counts are left to the caller.
@@ -52,6 +52,9 @@ pub trait Source: Sync {
 
     /// The bureau that reads.
     fn caller(&self) -> Option<BureauNumber>;
+
+    /// The caller's scope, if it is a department. Records of its own bureau can then be withheld from it.
+    fn acts_for(&self) -> Option<&ActsFor>;
 
     /// The current time.
     fn now(&self) -> UnixMillis;

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use muniment_client::Client;
-use muniment_core::{BureauNumber, RulesVersion};
+use muniment_core::{ActsFor, BureauNumber, LeafIndex, RulesVersion};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::{BureauParties, ListPartiesResponse};
-use muniment_state_machine::Owners;
+use muniment_state_machine::state::names::{Names, PartyList};
+use muniment_state_machine::{Department, Owners};
 
 use crate::Result;
 
@@ -17,6 +18,7 @@ pub struct Parties {
     bureaus: Vec<BureauParties>,
     /// Who owns each name.
     pub owners: Owners,
+    names: Names,
 }
 
 impl Parties {
@@ -33,7 +35,14 @@ impl Parties {
 
     /// From the bureaus as `ListParties` gives them.
     pub fn new(has_lists: bool, bureaus: Vec<BureauParties>) -> Self {
-        Self { has_lists, owners: Owners::new(&bureaus), bureaus }
+        let mut names = Names::default();
+        for known in &bureaus {
+            let list = known.leaf_index.map(|leaf| PartyList::of(&known.parties, LeafIndex(leaf)));
+            let own_names = known.own_names.iter().cloned();
+            names.add_bureau(BureauNumber(known.bureau), own_names, known.is_suspended, list);
+        }
+
+        Self { has_lists, owners: Owners::new(&bureaus), names, bureaus }
     }
 
     /// Whether the rules in force know party lists.
@@ -64,6 +73,15 @@ impl Parties {
     #[must_use]
     pub fn owner(&self, name: &str) -> Option<BureauNumber> {
         self.owners.owner(name)
+    }
+
+    /// Whether a caller acts and reads under a name: its bureau owns the name, and its scope has it, if it has a scope.
+    #[must_use]
+    pub fn is_own(&self, bureau: BureauNumber, acts_for: Option<&ActsFor>, name: &str) -> bool {
+        match acts_for {
+            Some(acts_for) => Department { bureau, acts_for: acts_for.clone() }.has(name, &self.names),
+            None => self.owner(name) == Some(bureau),
+        }
     }
 
     /// All names of the party that has this name.

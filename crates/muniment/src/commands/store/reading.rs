@@ -10,7 +10,7 @@ use futures::future::BoxFuture;
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::Question;
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_findings_cache::{Need, WithStore};
 use muniment_io::console;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
@@ -133,6 +133,10 @@ impl Source for Metered<'_> {
 
     fn caller(&self) -> Option<BureauNumber> {
         self.ledger.caller()
+    }
+
+    fn acts_for(&self) -> Option<&ActsFor> {
+        self.ledger.acts_for()
     }
 
     fn now(&self) -> UnixMillis {

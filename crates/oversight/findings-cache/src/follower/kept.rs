@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::{Period, Question};
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_findings::exchanges::Days;
 use muniment_findings::read::sort_of_report;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, LicenceStatus};
@@ -169,6 +169,10 @@ impl Source for Kept<'_> {
 
     fn caller(&self) -> Option<BureauNumber> {
         Some(self.scene.bureau)
+    }
+
+    fn acts_for(&self) -> Option<&ActsFor> {
+        self.scene.ledger.acts_for()
     }
 
     fn now(&self) -> UnixMillis {

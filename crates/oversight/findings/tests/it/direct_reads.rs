@@ -8,7 +8,7 @@ use futures::future::BoxFuture;
 use muniment_client::LedgerRecord;
 use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::Question;
-use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
+use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_findings::Evaluator;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
 use muniment_reader::{Basis, Directory, Source, Visit, VisitWhile};
@@ -76,6 +76,10 @@ impl Source for Counting<'_> {
 
     fn caller(&self) -> Option<BureauNumber> {
         self.inner.caller()
+    }
+
+    fn acts_for(&self) -> Option<&ActsFor> {
+        self.inner.acts_for()
     }
 
     fn now(&self) -> UnixMillis {

@@ -18,8 +18,8 @@ use muniment_core::leaf::Content;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Question, Record};
 use muniment_core::{
-    Blind, BureauNumber, Flag, Hash, Kind, LeafIndex, NodeId, RulesVersion, Stub, Suite, UnixMillis, Verdict,
-    record,
+    ActsFor, Blind, BureauNumber, Flag, Hash, Kind, LeafIndex, NodeId, RulesVersion, Stub, Suite, UnixMillis,
+    Verdict, record,
 };
 use muniment_findings::Evaluator;
 use muniment_findings::reports::{Findings, Listed, Reconciliation, Selection};
@@ -367,6 +367,10 @@ impl Source for Caller<'_> {
 
     fn caller(&self) -> Option<BureauNumber> {
         Some(self.bureau)
+    }
+
+    fn acts_for(&self) -> Option<&ActsFor> {
+        None
     }
 
     fn now(&self) -> UnixMillis {
