@@ -17,6 +17,7 @@ mod corrections;
 mod decisions;
 mod default_time;
 mod demo;
+mod departments;
 mod deploy;
 mod evidence;
 mod findings;
