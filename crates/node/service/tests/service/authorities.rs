@@ -72,6 +72,7 @@ impl Authority {
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).expect("a key");
         let certificate = params.signed_by(&key, &self.issuer).expect("a certificate");
+        let name = name.replace('/', "-");
         let file =
             |end: &str| self.dir.join(format!("{}-{trust_domain}-{role}-{name}.{end}", self.trust_domain));
         std::fs::write(file("crt"), certificate.pem()).expect("written");
