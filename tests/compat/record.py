@@ -53,7 +53,7 @@ ONCE = (
     "munimentd setup new luan --origin other.example/ledger --suite sm3 --code luan --region gbt2260:341500"
     " --trust-domain luan.example --peer-address 127.0.0.1:7444 --client-address 127.0.0.1:7443",
     "munimentd founding --origin other.example/ledger --suite sm3 --out luan/founding luan/keys/founder.toml",
-    f"munimentd setup issue ledger/{JOINED} --client another --role client",
+    f"munimentd setup issue ledger/{JOINED} --client another --role client --whole-bureau",
     f"munimentd setup revoke ledger/{JOINED} ledger/{JOINED}/clients/another.pem",
     f"munimentd setup deploy kubernetes/{JOINED} --time-zone UTC",
     f"hefei-admin certificate revoke key={'ab' * 32} --reason leaked",
@@ -197,16 +197,21 @@ def change_members(cluster: Cluster) -> None:
     cluster.munimentd("setup", "issue", f"ledger/{JOINED}", "--days", DAYS)
     cluster.munimentd("setup", "issue", f"ledger/{JOINED}", "--days", DAYS, "--replica", "127.0.0.1:7443")
     cluster.munimentd("setup", "issue", f"ledger/{JOINED}", "--days", DAYS, "--backup")
-    cluster.munimentd("setup", "issue", f"ledger/{JOINED}", "--days", DAYS, "--client", "retired", "--role=client")
+    issue_client(cluster, "retired")
     cluster.munimentd("setup", "revoke", f"ledger/{JOINED}", "--days", DAYS, f"ledger/{JOINED}/clients/retired.pem")
     shutil.copy(cluster.set_up("chuzhou"), cluster.home)
     for bureau in ("luan", "chuzhou"):
         shutil.rmtree(cluster.home / "ledger" / bureau)
 
 
+def issue_client(cluster: Cluster, name: str) -> None:
+    rights = ["--role=client", "--whole-bureau"]
+    cluster.munimentd("setup", "issue", f"ledger/{JOINED}", "--days", DAYS, "--client", name, *rights)
+
+
 def revoke_in_ledger(cluster: Cluster) -> None:
     """The joined bureau's certificate `leaked`, which is on no revocation list."""
-    cluster.munimentd("setup", "issue", f"ledger/{JOINED}", "--days", DAYS, "--client", "leaked", "--role=client")
+    issue_client(cluster, "leaked")
     cluster.add_context(JOINED, JOINED, "admin")
     cluster.muniment(f"{JOINED}-admin", "certificate", "revoke", f"ledger/{JOINED}/clients/leaked.pem")
 

@@ -24,6 +24,31 @@ OTHER_KINDS = {"policy_adopted", "member_admitted", "member_capabilities", "rule
 ELECTION_TIMEOUT_S = 4
 
 
+class Scopes(unittest.TestCase):
+    def test_a_released_member_refuses_a_scoped_certificate_until_it_is_upgraded(self):
+        cluster = Cluster.bootstrap(scratch(self), RELEASED)
+        self.addCleanup(cluster.kill_all)
+        cluster.start_all()
+        cluster.admit("fuyang")
+
+        own = cluster.home / "ledger/fuyang"
+        for name, scope in {"whole": "--whole-bureau", "health": "--acts-for=org:fuyang-health"}.items():
+            cluster.munimentd("setup", "issue", own, "--client", name, "--role=client", scope, programs=PROGRAMS)
+            for extension in ("pem", "key"):
+                shutil.copy(own / f"clients/{name}.{extension}", own)
+            cluster.add_context("fuyang", "fuyang", name)
+
+        cluster.muniment("fuyang-whole", "record", "list", programs=PROGRAMS)
+        refused = cluster.muniment("fuyang-health", "record", "list", code=None, programs=PROGRAMS)
+        self.assertNotEqual(refused.returncode, 0)
+        self.assertIn("certificate", refused.stderr)
+
+        cluster.stop("fuyang")
+        cluster.start("fuyang", PROGRAMS)
+        cluster.wait_ready()
+        cluster.muniment("fuyang-health", "record", "list", programs=PROGRAMS)
+
+
 class UnderLoad(unittest.TestCase):
     """A new ledger of the release, to which each founder writes with the release's command line."""
 

@@ -25,7 +25,7 @@ pub(crate) enum Command {
     /// Set up a member: certificates, keys, configuration, contexts and deployment.
     #[command(after_help = r"Examples:
   munimentd setup finish hefei --founding founding
-  munimentd setup issue hefei --client gateway --role reporter")]
+  munimentd setup issue hefei --client gateway --role reporter --whole-bureau")]
     Setup {
         #[command(subcommand)]
         command: setup::Command,

@@ -12,6 +12,7 @@ mod predecessor;
 pub(crate) mod requests;
 pub(crate) mod restic;
 pub(crate) mod revoke;
+pub(crate) mod scope;
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -36,6 +37,7 @@ use crate::secrets;
 use authority::Authority;
 use issue::{Bearer, issue};
 use predecessor::Predecessor;
+use scope::ScopeChoice;
 
 /// How long certificates are valid by default.
 const DAYS: u16 = 365;
@@ -79,9 +81,9 @@ pub(crate) enum Command {
     Finish(FinishArguments),
     /// Write the deployment into DIR/deploy: a Kustomize overlay with its Secrets, or systemd units.
     ///
-    /// Each extra gets a certificate that is limited to its job. The options are remembered in
-    /// DIR/deploy.toml. Run it again to renew the certificates that are due, after an upgrade, and after you
-    /// edit munimentd.toml or bridge/.
+    /// Each extra gets a certificate that is limited to its job, and keeps a scope that `setup issue` gave it.
+    /// The options are remembered in DIR/deploy.toml. Run it again to renew the certificates that are due,
+    /// after an upgrade, and after you edit munimentd.toml or bridge/.
     #[command(after_help = r"Example:
   munimentd setup deploy hefei --to systemd --watcher --backups /mnt/vault")]
     Deploy(Box<deploy::Arguments>),
@@ -108,6 +110,8 @@ pub(crate) enum Command {
         /// With --client, what the certificate may do. A new one needs this; a renewed one keeps its role.
         #[arg(long, requires = "client", value_parser = roles())]
         role: Option<Role>,
+        #[command(flatten)]
+        scope: ScopeChoice,
         /// Instead, issue or renew the read replicas' certificate for this address, in replica/, with their
         /// configuration.
         #[arg(long, value_name = "HOST:PORT", conflicts_with = "client", value_parser = address)]
@@ -177,8 +181,8 @@ pub(crate) fn run(command: &Command) -> anyhow::Result<Outcome> {
             let next = copy_config::for_backup(dir)?;
             format!("{}\n{next}", issue(dir, Bearer::Backup, *days)?)
         }
-        Command::Issue { dir, client: Some(name), role, days, .. } => {
-            issue(dir, Bearer::Service(name, *role), *days)?
+        Command::Issue { dir, client: Some(name), role, scope, days, .. } => {
+            issue(dir, Bearer::Service(name, *role, scope), *days)?
         }
         Command::Issue { dir, certificates, days, .. } => {
             let bearer = if certificates.is_empty() { Bearer::Bureau } else { Bearer::Named(certificates) };

@@ -109,7 +109,7 @@ class Consortium(Ledger):
             shutil.copy(self.machine(bureau) / name, office)
         self._install(bureau, "client", bureau)
         self._install(bureau, "admin", f"{bureau}-admin")
-        self.issue(bureau, "service", "--role=client")
+        self.issue(bureau, "service", "--role=client", "--whole-bureau")
 
     def create_tag_keys(self, bureau: str) -> None:
         """The office has a copy, for the time in which the machine is lost."""

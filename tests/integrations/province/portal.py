@@ -16,9 +16,9 @@ class Portal:
     def __init__(self, defer: Defer, stage: Stage) -> None:
         self.stage, self.ledger = stage, stage.ledger
         for bureau in ROUTES:
-            self.ledger.issue(bureau, "gateway", "--role=reporter")
+            self.ledger.issue(bureau, "gateway", "--role=reporter", "--whole-bureau")
             self._decide(bureau, "catalogue_published", entry(bureau, data_set(bureau)))
-        self.ledger.issue(CALLER, "reporter", "--role=reporter")
+        self.ledger.issue(CALLER, "reporter", "--role=reporter", "--whole-bureau")
         self.grants = {bureau: self._grant(bureau) for bureau in ROUTES}
         self.central = Central(defer, self.ledger, "clients/gateway")
         self.own = CentralConsumer(defer, self.central, offset_s=-90)

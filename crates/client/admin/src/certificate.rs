@@ -2,11 +2,13 @@
 
 use std::path::Path;
 
-use muniment_core::{BureauNumber, Hash, Suite, v1};
+use muniment_core::{ActsFor, BureauNumber, Hash, Suite, v1};
 use muniment_io::UsageError;
 use muniment_io::pem;
 use x509_parser::extensions::GeneralName;
 use x509_parser::time::ASN1Time;
+
+const SCHEME: &str = "spiffe://";
 
 /// What a certificate's holder may do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +53,8 @@ pub struct Certificate {
     pub role_name: String,
     /// The holder's name, which follows the role.
     pub name: String,
+    /// The scope of a department. Without one, its holder acts for the whole bureau.
+    pub acts_for: Option<ActsFor>,
     /// The trust domain in its SPIFFE name, which identifies its bureau.
     pub trust_domain: String,
     /// The bureau that it names, if it is an outside certificate.
@@ -77,12 +81,17 @@ impl Certificate {
             .map_err(|error| format!("cannot parse the certificate: {error}"))?;
 
         let names = parsed.subject_alternative_name().ok().flatten();
-        let id = names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
-            GeneralName::URI(uri) => uri.strip_prefix("spiffe://")?.split_once('/'),
+        let uri = names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
+            GeneralName::URI(uri) if uri.starts_with(SCHEME) => Some(*uri),
             _ => None,
         });
-        let (trust_domain, path) =
-            id.ok_or("the first certificate has no URI of the form spiffe://<trust domain>/client/<name>")?;
+        let (id, acts_for) = ActsFor::split_uri(uri.unwrap_or_default())
+            .map_err(|error| format!("the certificate's scope is invalid: {error}"))?;
+
+        let (trust_domain, path) = id
+            .strip_prefix(SCHEME)
+            .and_then(|id| id.split_once('/'))
+            .ok_or("the first certificate has no URI of the form spiffe://<trust domain>/client/<name>")?;
         let outside = path
             .strip_prefix("outside/")
             .and_then(|name| name.parse().ok().map(BureauNumber).filter(|bureau| bureau.to_string() == name));
@@ -99,6 +108,7 @@ impl Certificate {
             key: Suite::Sha256.hash(&[parsed.public_key().raw]),
             role_name: role.to_owned(),
             name: name.to_owned(),
+            acts_for,
             trust_domain: trust_domain.to_owned(),
             outside,
             valid,

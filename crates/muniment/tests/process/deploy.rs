@@ -7,6 +7,7 @@ mod export;
 mod lost_machine;
 mod repositories;
 mod saved_keys;
+mod scopes;
 mod tickets;
 mod time_zones;
 mod used_keys;

@@ -133,7 +133,9 @@ fn one_bureau_closes_a_certificate_everywhere_and_it_stays_closed() {
 #[test]
 fn a_certificates_writes_are_listed_and_so_are_those_that_the_logs_lack() {
     let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
-    bureaus.run("hefei", "munimentd setup issue hefei --client gateway --role reporter").expect_code(0);
+    bureaus
+        .run("hefei", "munimentd setup issue hefei --client gateway --role reporter --whole-bureau")
+        .expect_code(0);
     bureaus.set_up_replica();
     start_replica(&mut bureaus);
     leak(&bureaus, "hefei/clients/gateway");
@@ -243,8 +245,9 @@ fn a_callers_expiry_is_exported_and_one_command_renews_every_certificate() {
 #[test]
 fn a_renewal_replaces_a_revoked_certificate_only_if_it_is_named() {
     let bureaus = Bureaus::bootstrap(&["hefei"], "");
-    let revoke =
-        "for name in listed recorded valid; do munimentd setup issue hefei --client $name --role client; done
+    let revoke = "for name in listed recorded valid; do
+          munimentd setup issue hefei --client $name --role client --whole-bureau
+        done
         munimentd setup revoke hefei hefei/clients/listed.pem
         muniment certificate revoke hefei/clients/recorded.pem
         muniment certificate revoke hefei/client.pem";

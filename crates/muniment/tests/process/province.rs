@@ -8,7 +8,7 @@ use muniment_core::receipt::Receipt;
 use muniment_proto::submission::Level;
 use serde_json::{Value, json};
 
-use crate::bureaus::{Bureaus, FOUNDERS, Load, MEMBERS, RECOVERY, access, block, block_on, submit};
+use crate::bureaus::{Bureaus, FOUNDERS, Load, MEMBERS, RECOVERY, REPLICAS, access, block, block_on, submit};
 use crate::invariants::list;
 use crate::ledger::{json, now_ms};
 
@@ -152,10 +152,51 @@ fn a_seventeenth_founder_is_told_to_join() {
 }
 
 #[test]
-fn a_city_issues_a_county_a_certificate_under_its_prefix() {
-    let bureaus = Bureaus::bootstrap(&["hefei"], "");
-    bureaus.admin("hefei", block(PAGE, "prefix")).expect_code(0);
+fn a_department_can_neither_grant_nor_read_anothers_data() {
+    let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
+    for label in ["prefix", "contexts", "share"] {
+        bureaus.admin("hefei", block(PAGE, label)).expect_code(0);
+    }
 
-    assert!(bureaus.at("hefei/clients/feixi.pem").exists());
-    assert!(bureaus.admin("hefei", "muniment party list").expect_code(0).stdout.contains("org:hefei-*"));
+    bureaus.set_up_replica();
+    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.wait_page("replica", "/readyz", "200 OK");
+
+    for node in [format!("127.0.0.1:{}", bureaus.ports("hefei")[1]), bureaus.replica_address()] {
+        let run_as = |name: &str, command: &str| {
+            let context = format!("{name}-{}", node.rsplit_once(':').unwrap().1);
+            let script = format!(
+                "muniment context set {context} --endpoint {node} --ca hefei/ca.pem --trust trust.json --bureau 1 \
+                   --state state/{context} --certificate hefei/clients/{name}.pem --key hefei/clients/{name}.key >&2
+                 muniment --context {context} {command}"
+            );
+            bureaus.admin("hefei", &script)
+        };
+
+        for grantor in ["org:hefei-health", "org:hefei-police"] {
+            fs::write(bureaus.at("grant.json"), grant_of_residents(grantor).to_string()).unwrap();
+            let refused = run_as("health", "record submit grant.json").expect_code(6);
+            assert!(refused.stderr.contains("acts only for org:hefei-health"), "{}", refused.stderr);
+        }
+
+        let granted = json(&run_as("police", "record submit grant.json -o json").expect_code(0));
+        let get = format!("record get {} -o json", granted["leaf"]);
+        let reads_it = |name| run_as(name, &get).expect_code(0).stdout.contains("dataset:residents");
+        assert_eq!(["police", "health"].map(reads_it), [true, false], "at {node}");
+
+        assert!(run_as("health", "catalogue list").expect_code(0).stdout.contains("residents"));
+    }
+}
+
+fn grant_of_residents(grantor: &str) -> Value {
+    json!({
+        "actor": {"system": "system:test"},
+        "occurred_at": {"from_ms": now_ms()},
+        "authorisation_granted": {
+            "grantor": grantor,
+            "grantee": "org:hefei-transport",
+            "data_sets": ["dataset:residents"],
+            "valid": {"from_ms": now_ms(), "to_ms": now_ms() + 86_400_000},
+        },
+    })
 }

@@ -193,7 +193,8 @@ fn a_revoked_certificate_is_refused_by_the_member_and_its_replica_without_a_rest
     bureaus.set_up_replica();
     bureaus.start_replica(block(REPLICAS, "serve"));
     bureaus.wait_page("replica", "/readyz", "200 OK");
-    let issue = "for name in a b; do munimentd setup issue hefei --client $name --role client; done";
+    let issue =
+        "for name in a b; do munimentd setup issue hefei --client $name --role client --whole-bureau; done";
     bureaus.run("hefei", issue).expect_code(0);
     bureaus.run("other", block(SETUP, "new")).expect_code(0);
     for (file, why) in [
@@ -263,7 +264,7 @@ fn a_replacement_that_keeps_the_ca_needs_no_new_list_and_no_new_certificates() {
     let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.write("hefei");
     bureaus
-        .run("wuhu", "for name in a b; do munimentd setup issue wuhu --client $name --role client; done")
+        .run("wuhu", "for name in a b; do munimentd setup issue wuhu --client $name --role client --whole-bureau; done")
         .expect_code(0);
     revoke(&bureaus, "hefei", "").expect_code(0);
     revoke(&bureaus, "wuhu", "wuhu/clients/a.pem").expect_code(0);

@@ -200,7 +200,9 @@ fn a_reporter_a_second_follower_and_other_files_are_refused() {
     watcher.terminate();
 
     bureaus.write("hefei");
-    bureaus.run("hefei", "munimentd setup issue hefei --client gateway --role reporter").expect_code(0);
+    bureaus
+        .run("hefei", "munimentd setup issue hefei --client gateway --role reporter --whole-bureau")
+        .expect_code(0);
     let identity = "--certificate hefei/clients/gateway.pem --key hefei/clients/gateway.key";
     run(&bureaus, "hefei", &format!("context set hefei-admin {identity}")).expect_code(0);
     assert!(refusal("hefei/store", 6).contains("needs a certificate with the role reader"));

@@ -14,7 +14,7 @@ use crate::describe;
 use crate::founding::TRUST_FILE;
 use crate::setup::deploy::plan::{Plan, Platform};
 use crate::setup::deploy::{self, console, subject_keys};
-use crate::setup::{TAG_KEYS, files_in, inventory, issue, own_founder, requests, revoke};
+use crate::setup::{TAG_KEYS, files_in, inventory, issue, own_founder, requests, revoke, scope};
 
 const RESTORE: &str =
     "restore it from the backup of the keys; docs/operate/recovery.md says what is lost otherwise";
@@ -28,6 +28,7 @@ pub(super) fn check(dir: &Path, now: i64, checks: &mut Checks) -> anyhow::Result
     let certificates = unrevoked_certificates(dir, &own, checks)?;
     for file in &certificates {
         check_expiry(dir, &format!("{file}.pem"), now, &renewal, checks);
+        check_scope(dir, &own, file, checks)?;
     }
     if console::is_in(dir) {
         let remedy =
@@ -71,6 +72,17 @@ fn check_expiry(dir: &Path, file: &str, now: i64, remedy: &str, checks: &mut Che
         Ok(valid) => checks.expiry(file, (valid.end, now), issue::is_due(&valid), remedy),
         Err(error) => checks.add("expiry", true, describe(&error), remedy),
     }
+}
+
+fn check_scope(dir: &Path, own: &Founder, file: &str, checks: &mut Checks) -> anyhow::Result<()> {
+    let wider = scope::wider_copies(dir, own, file)?;
+
+    if !wider.is_empty() {
+        let finding =
+            format!("{file}.pem has earlier certificates with a wider scope, which are still valid");
+        checks.add("scope", true, finding, &scope::how_to_revoke(dir, &wider));
+    }
+    Ok(())
 }
 
 fn check_secrets(

@@ -4,16 +4,25 @@ use std::fs;
 use std::path::Path;
 
 use chrono::DateTime;
-use muniment_peer::tls::{Role, SpiffeId, certificates};
+use muniment_peer::tls::Role;
 use toml::{Table, Value};
 
-use super::{contexts, issue};
+use super::{contexts, issue, scope};
 
 /// A line, after a line break, if the present certificate can have a bound key. `file` is its path in the
 /// directory, without the extension.
-pub(super) fn renewal_warning(dir: &Path, file: &str) -> Option<String> {
+pub(super) fn renewal_warning(dir: &Path, file: &str, successor: &Path) -> Option<String> {
     let certificate = dir.join(format!("{file}.pem"));
     let end = DateTime::from_timestamp(issue::validity(&certificate).ok()?.end, 0)?.date_naive();
+    let present = scope::id_in(&certificate).ok()?;
+    let may_have_key = present.role == Role::Client && present.acts_for.is_none();
+
+    if scope::id_in(successor).ok()?.acts_for.is_some() {
+        return may_have_key.then(|| {
+            "\n  a bound key would act for the whole bureau; if it has one, end that with `muniment certificate revoke`"
+                .to_owned()
+        });
+    }
 
     if let Some(context) = context_with_key(dir, &certificate) {
         return Some(format!(
@@ -22,8 +31,7 @@ pub(super) fn renewal_warning(dir: &Path, file: &str) -> Option<String> {
     }
 
     // A service on another machine has its key there.
-    let role = SpiffeId::of_certificate(&certificates(&certificate).ok()?[0]).ok()?.role;
-    (role == Role::Client).then(|| {
+    may_have_key.then(|| {
         format!("\n  if it has a bound key, that stops working by {end}; run `muniment key bind` again")
     })
 }

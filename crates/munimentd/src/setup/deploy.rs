@@ -6,6 +6,7 @@ mod earlier_member;
 mod generated;
 mod kubernetes;
 pub(crate) mod plan;
+mod scopes;
 mod shipped;
 pub(crate) mod subject_keys;
 mod systemd;
@@ -23,7 +24,7 @@ use muniment_peer::tls::{Role, certificates};
 use toml::{Table, toml};
 
 use super::issue::{self, Wanted};
-use super::{CONFIG, files_in, host, restic, revoke, settings, write};
+use super::{CONFIG, files_in, host, own_founder, requests, restic, revoke, settings, write};
 use crate::config::Layers;
 use crate::founding::{self, TRUST_FILE};
 use crate::{secrets, ticket, used_keys};
@@ -104,7 +105,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
 
     let (founding, roster) = newest_roster(dir, &member)?;
     let own = founding::node_of(&roster, NodeId(member.parse("node")?))?.clone();
-    let bureau = Bureau { dir, plan, founding, roster, own, member };
+    let mut bureau = Bureau { dir, plan, founding, roster, own, member };
 
     generated::check_unedited(&out.join(GENERATED))?;
     earlier_member::ensure_none(&bureau)?;
@@ -113,13 +114,18 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<String> {
     console::check(dir, &bureau.plan)?;
     let about_earlier_member = earlier_member::retire(&bureau, &earlier)?;
 
+    lines.extend(requests::take_signed(dir, &own_founder(dir)?)?);
+    bureau.plan.acts_for.update(dir)?;
+
     // A plain renewal keeps the file's comments.
     let options = toml::to_string(&bureau.plan)?;
     if options != toml::to_string(&earlier)? {
         write(&dir.join(plan::FILE), options)?;
     }
 
-    lines.extend(issue::renew_due(dir, bureau.certificates(platform))?);
+    let extras = bureau.certificates(platform)?;
+    issue::renew_due(dir, &extras, &mut lines)?;
+    lines.extend(scopes::revoke_wider(dir, &bureau.own, &extras)?);
     let has_had_console = has_console || earlier.console_grants();
     if has_had_console && !bureau.plan.console_grants() {
         lines.extend(console::revoke_clerks(&bureau)?);
@@ -219,7 +225,7 @@ impl Bureau<'_> {
     }
 
     /// The limited certificates of the chosen extras.
-    fn certificates(&self, platform: Platform) -> Vec<Wanted> {
+    fn certificates(&self, platform: Platform) -> anyhow::Result<Vec<Wanted>> {
         let plan = &self.plan;
         let replica = self.replica_address(platform);
         let intake = match platform {
@@ -227,17 +233,20 @@ impl Bureau<'_> {
             Platform::Systemd => host(self.client_address()).to_owned(),
         };
         let console_role = if plan.console_grants() { Role::Clerk } else { Role::Console };
+        let service = |name: &str, role: Role, hosts: &[&str]| {
+            anyhow::Ok(Wanted::service(name, role, hosts).acting_for(plan.acts_for.of(name)?))
+        };
 
         let all = [
             (plan.replica, Wanted::replica(&self.own, &replica)),
             (plan.backups.is_some(), Wanted::backup(&self.own)),
-            (plan.watcher, Wanted::service("watcher", Role::Reader, &[])),
-            (plan.export, Wanted::service("export", Role::Reader, &[])),
+            (plan.watcher, service("watcher", Role::Reader, &[])?),
+            (plan.export, service("export", Role::Reader, &[])?),
             (plan.stamps.is_some(), Wanted::service("timestamp", Role::Stamper, &[])),
-            (bridge::is_in(self.dir), Wanted::service("bridge", Role::Reporter, &[&intake])),
-            (console::is_in(self.dir), Wanted::service("console", console_role, &[])),
+            (bridge::is_in(self.dir), service("bridge", Role::Reporter, &[&intake])?),
+            (console::is_in(self.dir), service("console", console_role, &[])?),
         ];
-        all.into_iter().filter_map(|(is_chosen, wanted)| is_chosen.then_some(wanted)).collect()
+        Ok(all.into_iter().filter_map(|(is_chosen, wanted)| is_chosen.then_some(wanted)).collect())
     }
 
     /// The member's own settings, without those that name a place on this machine.

@@ -6,8 +6,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, ensure};
-use muniment_core::Suite;
 use muniment_core::founding::Founder;
+use muniment_core::{ActsFor, Suite};
 use muniment_io::shell::quote;
 use muniment_peer::tls::{Role, SpiffeId, certificates};
 use x509_parser::extensions::GeneralName;
@@ -15,6 +15,7 @@ use x509_parser::time::ASN1Time;
 
 use super::authority::{Issued, Subject};
 use super::copy_config::{BACKUP, REPLICA};
+use super::scope::{self, ScopeChoice};
 use super::{
     CONFIG, DAYS, authority_name, bound_keys, files_in, host, open_authority, own_founder, read_small,
     requests, revoke, settings, write,
@@ -31,8 +32,8 @@ pub(super) enum Bearer<'a> {
     Bureau,
     /// The holders of these certificate files in the directory.
     Named(&'a [PathBuf]),
-    /// Another service, by its name. Without a role it keeps the one that it has.
-    Service(&'a str, Option<Role>),
+    /// Another service, by its name. It keeps the role and the scope that are not chosen.
+    Service(&'a str, Option<Role>, &'a ScopeChoice),
     /// The replicas, by their address.
     Replica(&'a str),
     Backup,
@@ -42,20 +43,25 @@ pub(super) enum Bearer<'a> {
 #[derive(PartialEq)]
 pub(super) struct Wanted {
     /// Its path in the directory, without the extension.
-    file: String,
+    pub(super) file: String,
     role: Role,
-    name: String,
+    pub(super) name: String,
+    acts_for: Option<ActsFor>,
     hosts: Vec<String>,
 }
 
 impl Wanted {
     fn new(file: &str, role: Role, name: &str, hosts: &[&str]) -> Self {
         let hosts = hosts.iter().map(|host| (*host).to_owned()).collect();
-        Self { file: file.to_owned(), role, name: name.to_owned(), hosts }
+        Self { file: file.to_owned(), role, name: name.to_owned(), acts_for: None, hosts }
     }
 
     pub(super) fn service(name: &str, role: Role, hosts: &[&str]) -> Self {
         Self::new(&format!("{CLIENTS}/{name}"), role, name, hosts)
+    }
+
+    pub(super) fn acting_for(self, acts_for: Option<ActsFor>) -> Self {
+        Self { acts_for, ..self }
     }
 
     pub(super) fn replica(own: &Founder, address: &str) -> Self {
@@ -68,11 +74,12 @@ impl Wanted {
         Self::new(&format!("{BACKUP}/{BACKUP}"), id.role, &id.name, &[])
     }
 
-    /// Whether the directory has it, with this role and these hosts, and unexpired.
+    /// Whether the directory has it, with this role, this scope and these hosts, and unexpired.
     fn is_usable(&self, dir: &Path) -> anyhow::Result<bool> {
         let Some(found) = Self::like(dir, self.file.clone())? else { return Ok(false) };
-        let is_same = found.role == self.role && self.hosts.iter().all(|host| found.hosts.contains(host));
-        Ok(is_same && validity(&dir.join(format!("{}.pem", self.file)))?.end > now())
+        let has_rights = found.role == self.role && found.acts_for == self.acts_for;
+        let has_hosts = self.hosts.iter().all(|host| found.hosts.contains(host));
+        Ok(has_rights && has_hosts && validity(&dir.join(format!("{}.pem", self.file)))?.end > now())
     }
 
     /// The names of a certificate in the directory. `None` if there is none.
@@ -80,12 +87,18 @@ impl Wanted {
         let path = dir.join(format!("{file}.pem"));
         let read = || {
             let chain = certificates(&path).map_err(|reason| anyhow!(reason))?;
-            let SpiffeId { role, name, .. } = SpiffeId::of_certificate(&chain[0])?;
+            let SpiffeId { role, name, acts_for, .. } = SpiffeId::of_certificate(&chain[0])?;
             let (_, certificate) = x509_parser::parse_x509_certificate(&chain[0])?;
             let names = certificate
                 .subject_alternative_name()?
                 .map_or(&[][..], |extension| &extension.value.general_names);
-            anyhow::Ok(Self { file, role, name, hosts: names.iter().filter_map(host_name).collect() })
+            anyhow::Ok(Self {
+                file,
+                role,
+                name,
+                acts_for,
+                hosts: names.iter().filter_map(host_name).collect(),
+            })
         };
         let unreadable = || format!("cannot renew {}; remove it, and issue it again", path.display());
         path.exists().then(read).transpose().with_context(unreadable)
@@ -95,14 +108,25 @@ impl Wanted {
     fn issue(&self, dir: &Path, own: &Founder, days: u16) -> anyhow::Result<String> {
         let file = &self.file;
         let name = &format!("{}/{}", self.role, self.name);
-        let id = &format!("spiffe://{}/{name}", own.contact.trust_domain);
+        let id = &self.id(own).to_string();
         let hosts = &self.hosts.iter().map(String::as_str).collect::<Vec<_>>();
         if has_own_ca(dir, own) {
             return requests::create(dir, file, &Subject { name, id, hosts });
         }
+
         let previous = keep(dir, file, open_authority(dir, own)?.issue(name, id, hosts, Some(days))?)?;
         let certificate = dir.join(format!("{file}.pem"));
-        Ok(format!("issued {}, valid for {days} days, as {name}{previous}", certificate.display()))
+        let scope = self.acts_for.as_ref().map(|scope| format!(" for {scope}")).unwrap_or_default();
+        Ok(format!("issued {}, valid for {days} days, as {name}{scope}{previous}", certificate.display()))
+    }
+
+    fn id(&self, own: &Founder) -> SpiffeId {
+        SpiffeId {
+            trust_domain: own.contact.trust_domain.clone(),
+            role: self.role,
+            name: self.name.clone(),
+            acts_for: self.acts_for.clone(),
+        }
     }
 }
 
@@ -120,12 +144,22 @@ pub(super) fn keep(dir: &Path, file: &str, issued: Issued) -> anyhow::Result<Str
     };
     let certificate = dir.join(format!("{file}.pem"));
     let previous = read_small(&certificate).ok().map(|text| copy(&text)).filter(|copy| copy.exists());
-    let is_revoked = revoke::is_revoked(dir, &own_founder(dir)?, file);
-    let warning = bound_keys::renewal_warning(dir, file).unwrap_or_default();
+    let own = own_founder(dir)?;
+    let is_revoked = revoke::is_revoked(dir, &own, file);
 
-    write(&copy(issued.certificate.as_bytes()), &issued.certificate)?;
+    let successor = copy(issued.certificate.as_bytes());
+    write(&successor, &issued.certificate)?;
+    let warning = bound_keys::renewal_warning(dir, file, &successor).unwrap_or_default();
+
     write(&dir.join(format!("{file}.key")), issued.key)?;
     write(&certificate, issued.certificate)?;
+
+    let wider = scope::wider_copies(dir, &own, file)?;
+    if !wider.is_empty() {
+        let remedy = scope::how_to_revoke(dir, &wider);
+        return Ok(format!("\n  EARLIER ONES WITH A WIDER SCOPE STAY VALID; {remedy}{warning}"));
+    }
+
     let remark =
         |copy: PathBuf| format!("\n  the previous one stays valid; to revoke it, use {}", copy.display());
     Ok(previous.filter(|_| !is_revoked).map(remark).unwrap_or_default() + &warning)
@@ -199,7 +233,7 @@ pub(super) fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result
     }
 
     let wanted = match bearer {
-        Bearer::Service(name, role) => vec![of_service(dir, name, role)?],
+        Bearer::Service(name, role, scope) => vec![of_service(dir, &own, name, role, scope)?],
         Bearer::Replica(address) => vec![Wanted::replica(&own, address)],
         Bearer::Backup => vec![Wanted::backup(&own)],
         Bearer::Named(files) => {
@@ -220,20 +254,27 @@ pub(super) fn issue(dir: &Path, bearer: Bearer<'_>, days: u16) -> anyhow::Result
     Ok(lines.join("\n"))
 }
 
-fn of_service(dir: &Path, name: &str, role: Option<Role>) -> anyhow::Result<Wanted> {
-    let known = Wanted::like(dir, format!("{CLIENTS}/{name}"));
-
-    let Some(role) = role else {
-        let known = known?.context(
-            "a new certificate needs --role; choose the narrowest in docs/operate/rights.md that does its job. The \
-             role client can also grant and revoke",
-        )?;
-        return Ok(Wanted { name: name.to_owned(), ..known });
+fn of_service(
+    dir: &Path,
+    own: &Founder,
+    name: &str,
+    role: Option<Role>,
+    scope: &ScopeChoice,
+) -> anyhow::Result<Wanted> {
+    let known = match Wanted::like(dir, format!("{CLIENTS}/{name}")) {
+        // An unreadable certificate is replaced by a new one.
+        Err(_) if role.is_some() => None,
+        known => known?,
     };
 
-    // An unreadable certificate is replaced.
-    let hosts = known.ok().flatten().map(|known| known.hosts).unwrap_or_default();
-    Ok(Wanted { hosts, ..Wanted::service(name, role, &[]) })
+    let role = role.or(known.as_ref().map(|known| known.role)).context(
+        "a new certificate needs --role; choose the narrowest in docs/operate/rights.md that does its job. The \
+         role client can also grant and revoke",
+    )?;
+    let acts_for = scope.resolve(role, known.as_ref().map(|known| known.id(own)))?;
+
+    let hosts = known.map(|known| known.hosts).unwrap_or_default();
+    Ok(Wanted { acts_for, hosts, ..Wanted::service(name, role, &[]) })
 }
 
 fn of_file(dir: &Path, own: &Founder, file: &Path) -> anyhow::Result<Wanted> {
@@ -269,12 +310,12 @@ fn not_renewed(dir: &Path, file: &str) -> String {
     format!("{file}.pem is revoked, and was not renewed: {}", after_revocation(dir, file))
 }
 
-/// The copies in `issued/` of a service's certificates with this role that are neither expired nor revoked.
+/// The copies in `issued/` of a service's certificates that are sought, and neither expired nor revoked.
 pub(super) fn valid_copies(
     dir: &Path,
     own: &Founder,
     name: &str,
-    role: Role,
+    is_sought: impl Fn(&SpiffeId) -> bool,
 ) -> anyhow::Result<Vec<PathBuf>> {
     let below = format!("issued/{CLIENTS}");
     let mut valid = Vec::new();
@@ -284,8 +325,8 @@ pub(super) fn valid_copies(
         let file = format!("{below}/{stem}");
         let path = dir.join(&below).join(&copy);
 
-        let is_wanted =
-            Wanted::like(dir, file.clone())?.is_some_and(|found| found.name == name && found.role == role);
+        let is_wanted = Wanted::like(dir, file.clone())?
+            .is_some_and(|found| found.name == name && is_sought(&found.id(own)));
         if is_wanted && validity(&path)?.end > now() && !revoke::is_revoked(dir, own, &file) {
             valid.push(path);
         }
@@ -295,15 +336,15 @@ pub(super) fn valid_copies(
 
 /// Issues those of the directory's certificates and of `extras` that are missing or due, and not revoked.
 /// Fails if the bureau's own CA has yet to sign one that a deployment cannot do without.
-pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<String>> {
+/// Adds what to tell the operator to `lines`.
+pub(super) fn renew_due(dir: &Path, extras: &[Wanted], lines: &mut Vec<String>) -> anyhow::Result<()> {
     let own = own_founder(dir)?;
-    let mut lines = requests::take_signed(dir, &own)?;
     let mut all = of_bureau(dir, &own)?;
     let is_needed = |wanted: &Wanted| wanted.file == "node" || extras.contains(wanted);
     all.retain(|wanted| extras.iter().all(|extra| extra.file != wanted.file));
 
     let mut is_complete = true;
-    for wanted in all.iter().chain(&extras) {
+    for wanted in all.iter().chain(extras) {
         if revoke::is_revoked(dir, &own, &wanted.file) {
             lines.push(not_renewed(dir, &wanted.file));
         } else if !wanted.is_usable(dir)? || is_due(&validity(&dir.join(format!("{}.pem", wanted.file)))?) {
@@ -317,5 +358,5 @@ pub(super) fn renew_due(dir: &Path, extras: Vec<Wanted>) -> anyhow::Result<Vec<S
         "the deployment lacks certificates:\n{}\nthen repeat this command",
         lines.join("\n")
     );
-    Ok(lines)
+    Ok(())
 }

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, anyhow, bail, ensure};
 use muniment_core::founding::Founder;
 use muniment_core::pem;
 use muniment_peer::tls::{Purpose, certificates};
@@ -20,18 +20,45 @@ use crate::own_ca;
 pub(crate) const DIR: &str = "requests";
 
 /// Writes a request for the certificate `file`, unless one waits. Returns what to tell the operator.
+/// Fails if the one that waits is for another role or scope.
 pub(super) fn create(dir: &Path, file: &str, subject: &Subject<'_>) -> anyhow::Result<String> {
     let at = |extension: &str| dir.join(DIR).join(format!("{}.{extension}", file.replace('/', ".")));
-    if !at("csr").exists() {
+    if at("csr").exists() {
+        let waiting =
+            requested_id(&at("csr")).with_context(|| format!("cannot read {}", at("csr").display()))?;
+        ensure!(
+            waiting == subject.id,
+            "{} asks for {waiting}, not {}; have it signed or delete it, and repeat this command",
+            at("csr").display(),
+            subject.id
+        );
+    } else {
         let Issued { certificate: request, key } = subject.request()?;
         write(&at("key"), key)?;
         write(&at("csr"), request)?;
     }
+
     Ok(format!(
         "have your CA sign {}, and save the certificate as {}",
         at("csr").display(),
         at("pem").display()
     ))
+}
+
+/// The SPIFFE ID in a request.
+fn requested_id(file: &Path) -> anyhow::Result<String> {
+    let (_, block) = x509_parser::pem::parse_x509_pem(&read_small(file)?).map_err(|why| anyhow!("{why}"))?;
+    let (_, request) = X509CertificationRequest::from_der(&block.contents)?;
+
+    for extension in request.requested_extensions().into_iter().flatten() {
+        let ParsedExtension::SubjectAlternativeName(names) = extension else { continue };
+        for name in &names.general_names {
+            if let GeneralName::URI(uri) = name {
+                return Ok((*uri).to_owned());
+            }
+        }
+    }
+    bail!("it has no URI")
 }
 
 /// Puts the certificates that have arrived in their places, each with its key.
@@ -67,11 +94,12 @@ fn checked(own: &Founder, [request, signed, key]: [&Path; 3]) -> anyhow::Result<
     let is_same = *leaf.public_key().subject_public_key.data == *KeyPair::from_pem(&key)?.public_key_raw();
     ensure!(is_same, "its first certificate is for another key");
 
+    let id = requested_id(request)?;
     let (_, request) =
         x509_parser::pem::parse_x509_pem(&read_small(request)?).map_err(|why| anyhow!("{why}"))?;
     let (_, request) = X509CertificationRequest::from_der(&request.contents)?;
 
-    let (mut id, mut purposes) = ("", vec![Purpose::Client]);
+    let mut purposes = vec![Purpose::Client];
     for extension in request.requested_extensions().into_iter().flatten() {
         match extension {
             ParsedExtension::ExtendedKeyUsage(usage) => {
@@ -82,15 +110,12 @@ fn checked(own: &Founder, [request, signed, key]: [&Path; 3]) -> anyhow::Result<
                     leaf.subject_alternative_name()?.map_or(&[][..], |issued| &issued.value.general_names);
                 for name in &names.general_names {
                     ensure!(found.contains(name), "it lacks the requested name {name}");
-                    if let GeneralName::URI(uri) = name {
-                        id = uri;
-                    }
                 }
             }
             _ => {}
         }
     }
 
-    own_ca::check_certificate(signed, own, id, &purposes)?;
+    own_ca::check_certificate(signed, own, &id, &purposes)?;
     Ok(Issued { certificate: chain.iter().map(|der| pem::certificate(der)).collect(), key })
 }

@@ -63,6 +63,30 @@ pub(super) fn run(dir: &Path, revoked: &[PathBuf], days: u16) -> anyhow::Result<
     Ok(lines.join("\n"))
 }
 
+/// Revokes certificates that a deployment has replaced by narrower ones, and returns what to tell the operator.
+/// `rights` is what they still can do. Fails if the CA's key is not here to sign a list.
+pub(super) fn replaced(
+    dir: &Path,
+    copies: &[PathBuf],
+    service: &str,
+    rights: &str,
+) -> anyhow::Result<Option<String>> {
+    if copies.is_empty() {
+        return Ok(None);
+    }
+
+    let names: Vec<String> = copies.iter().map(|copy| copy.display().to_string()).collect();
+    let names = names.join(", ");
+    ensure!(
+        dir.join("ca.key").exists(),
+        "the {service}'s earlier certificates can still {rights}, and ca.key is not here to revoke them. Run `muniment \
+         certificate revoke` with this directory's contexts on each, and repeat this command: {names}"
+    );
+
+    let list = run(dir, copies, DAYS)?;
+    Ok(Some(format!("revoked the {service}'s certificates that could {rights}: {names}\n{list}")))
+}
+
 /// Issues the bureau's list again if it is due, as [`run`] does. The list of a bureau's own CA is left alone.
 pub(super) fn renew_due(dir: &Path, own: &Founder) -> anyhow::Result<Option<String>> {
     let text = read_small(&dir.join(DIR).join(file_name(&own.code))).unwrap_or_default();

@@ -23,7 +23,10 @@ fn the_commands_that_set_up_a_member_print_json() {
     let founding = run(&format!("founding {ledger} --out founding hefei/keys/founder.toml --output json"));
     assert!(founding["ledger_id"].is_string(), "{founding}");
     assert_eq!(run("setup finish hefei --founding founding -o json")["ledger_id"], founding["ledger_id"]);
-    assert!(run("setup -o json issue hefei --client gateway --role reporter")["message"].is_string());
+    assert!(
+        run("setup -o json issue hefei --client gateway --role reporter --whole-bureau")["message"]
+            .is_string()
+    );
     assert!(run("init --if-needed --config hefei/munimentd.toml -o json")["data"].is_string());
     assert_eq!(run("config show --config hefei/munimentd.toml -o json")["node"]["value"], "1");
     assert_eq!(run("fsck hefei/data -o json"), run("fsck hefei/data --json"));

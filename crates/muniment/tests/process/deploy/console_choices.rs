@@ -136,7 +136,7 @@ fn undoing_grants_revokes_every_clerks_certificate_of_the_console() {
     let keep = |name: &str| format!("cp hefei/clients/console.pem {name}.pem");
     let script = format!(
         "{AGAIN} --console-grants; {}; munimentd setup issue hefei; {}
-        munimentd setup issue hefei --client console-two --role clerk",
+        munimentd setup issue hefei --client console-two --role clerk --whole-bureau",
         keep("first"),
         keep("renewed")
     );
@@ -157,6 +157,38 @@ fn undoing_grants_revokes_every_clerks_certificate_of_the_console() {
     let before = generated(&bureaus, ".");
     deploy(&bureaus, "");
     assert!(generated(&bureaus, ".") == before);
+}
+
+#[test]
+fn scoped_staff_and_a_second_person_are_deployed() {
+    let deployments = [
+        (SYSTEMD, "etc/muniment-console", "/var/lib/muniment-console/pending"),
+        (KUBERNETES, "member/muniment-console", "/var/lib/muniment/pending"),
+    ];
+
+    for (platform, console, pending) in deployments {
+        let bureaus = with_console(platform);
+        let file = bureaus.at("hefei/console/console.toml");
+        let plain = fs::read_to_string(&file).unwrap();
+        let list = |rights: &str| {
+            fs::write(&file, format!("second_person = 'all'\n{plain}li = {rights}\n")).unwrap()
+        };
+
+        for (rights, remedy) in [
+            ("{ roles = ['reader'] }", "For a department, write"),
+            ("{ roles = ['reader'], acts_for = ['health'] }", "correct `acts_for`"),
+            ("{ roles = ['supervisor'], acts_for = ['org:health'] }", "remove that role, or the scope"),
+            ("{ roles = ['approver'], acts_for = ['org:health'] }", "needs --console-grants"),
+        ] {
+            list(rights);
+            assert_has(&refusal(&bureaus, ""), remedy);
+        }
+
+        deploy(&bureaus, "--console-grants");
+        let settings = String::from_utf8(generated(&bureaus, console)["console.toml"].clone()).unwrap();
+        assert_has(&settings, &format!("pending = \"{pending}\""));
+        assert_has(&settings, "acts_for = [\"org:health\"]");
+    }
 }
 
 #[test]

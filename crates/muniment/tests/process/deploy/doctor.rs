@@ -31,7 +31,7 @@ fn a_renewal_warns_that_the_bound_key_ends_until_a_new_one_is_bound() {
 fn a_deployment_does_not_renew_a_revoked_certificate() {
     let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     let issue = "for name in listed recorded valid; do
-        faketime '-300 days' munimentd setup issue hefei --client $name --role client; done";
+        faketime '-300 days' munimentd setup issue hefei --client $name --role client --whole-bureau; done";
     run(&bureaus, &format!("{issue}; munimentd setup revoke hefei hefei/clients/listed.pem")).expect_code(0);
     bureaus.admin("hefei", "muniment certificate revoke hefei/clients/recorded.pem").expect_code(0);
 

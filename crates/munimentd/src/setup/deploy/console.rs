@@ -4,12 +4,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::Args;
+use muniment_core::ActsFor;
 use muniment_core::contact::is_address;
 use muniment_core::tag::{TagKey, TagKeys, Year};
 use muniment_io::tag_keys;
 use muniment_io::tls::provider;
 use muniment_peer::tls::{Role, certificates};
 use rustls::sign::CertifiedKey;
+use serde::Deserialize;
 use toml::{Table, Value, toml};
 
 use super::bridge::read_toml;
@@ -17,7 +19,7 @@ use super::generated::Files;
 use super::plan::Plan;
 use super::{Bureau, shipped, subject_keys};
 use crate::secrets;
-use crate::setup::{DAYS, create_secret, files_in, issue, read_small, revoke, write};
+use crate::setup::{create_secret, files_in, issue, read_small, revoke, scope, write};
 
 pub(crate) const DIR: &str = "console";
 pub(crate) const KEYS: &str = "console/keys";
@@ -30,10 +32,19 @@ const SETTINGS: &str = "console.toml";
 const PROXY: &str = "oauth2-proxy.toml";
 const SECRET_VARIABLE: &str = "OAUTH2_PROXY_CLIENT_SECRET";
 const SOCKET: &str = "/run/muniment-console/console.sock";
+const SECOND_PERSON: &str = "second_person";
 const ROLES: [&str; 8] =
     ["reader", "responder", "grantor", "supervisor", "exporter", "applicant", "approver", "enquirer"];
 /// Each deployment has keys for so many further years, because the console cannot write without one.
 const YEARS_AHEAD: usize = 5;
+
+/// A person's line below `[staff]`.
+#[derive(Deserialize)]
+#[serde(untagged, deny_unknown_fields)]
+enum Rights {
+    Unscoped(Vec<String>),
+    Scoped { roles: Vec<String>, acts_for: Vec<String> },
+}
 
 /// The options that add the console. The files in its directory remember them.
 #[derive(Debug, Args)]
@@ -205,21 +216,8 @@ fn missing_years(listed: &[Year], this_year: Year) -> Vec<Year> {
 /// Revokes the certificates with which a console that may not grant still could. Returns what to tell the
 /// operator. Fails if the CA's key is not here to sign a list.
 pub(super) fn revoke_clerks(bureau: &Bureau<'_>) -> anyhow::Result<Option<String>> {
-    let copies = issue::valid_copies(bureau.dir, &bureau.own, "console", Role::Clerk)?;
-    if copies.is_empty() {
-        return Ok(None);
-    }
-
-    let names: Vec<String> = copies.iter().map(|copy| copy.display().to_string()).collect();
-    let names = names.join(", ");
-    ensure!(
-        bureau.dir.join("ca.key").exists(),
-        "the console's earlier certificates can still grant, and ca.key is not here to revoke them. Run `muniment \
-         certificate revoke` with this directory's contexts on each, and repeat this command: {names}"
-    );
-
-    let list = revoke::run(bureau.dir, &copies, DAYS)?;
-    Ok(Some(format!("revoked the console's certificates that could grant: {names}\n{list}")))
+    let copies = issue::valid_copies(bureau.dir, &bureau.own, "console", |id| id.role == Role::Clerk)?;
+    revoke::replaced(bureau.dir, &copies, "console", "grant")
 }
 
 /// What a platform deploys.
@@ -233,18 +231,23 @@ pub(super) struct Deployed {
 }
 
 /// `context` has the files of the console's context. Without `listen`, the proxy uses the address's port.
-/// `subject_keys` is where the platform puts the citizens' tag keys, if the console gets them.
+/// `subject_keys` is where the platform puts the citizens' tag keys, if the console gets them. `state` is a
+/// directory that outlasts a restart.
 pub(super) fn files(
     dir: &Path,
     mut context: Files,
     listen: Option<u16>,
     subject_keys: Option<&str>,
+    state: &str,
 ) -> anyhow::Result<Deployed> {
     let (own, keys) = (dir.join(DIR), dir.join(KEYS));
     let (_, mut settings) = read_toml(&own.join(SETTINGS))?;
     let address = settings.get("address").and_then(Value::as_str).unwrap_or_default().to_owned();
     settings.extend(toml! { contexts = "contexts.toml" context = "console" socket = SOCKET keys = "." });
     settings.extend(subject_keys.map(|place| ("subject_keys".to_owned(), Value::from(place))));
+    if settings.contains_key(SECOND_PERSON) {
+        settings.insert("pending".to_owned(), format!("{state}/pending").into());
+    }
     context.add(SETTINGS, settings.to_string());
     files_in(&keys)?.iter().try_for_each(|name| context.copy(name, &keys.join(name)))?;
 
@@ -269,7 +272,10 @@ pub(super) fn check(dir: &Path, plan: &Plan) -> anyhow::Result<()> {
 
     let file = dir.join(DIR).join(SETTINGS);
     let (_, settings) = read_toml(&file)?;
-    check_settings(&settings, plan).with_context(|| format!("cannot deploy {}", file.display()))?;
+    let certificate = scope::id_in(&dir.join(issue::CLIENTS).join("console.pem"));
+    let limit = certificate.ok().and_then(|id| id.acts_for);
+    check_settings(&settings, plan, limit.as_ref())
+        .with_context(|| format!("cannot deploy {}", file.display()))?;
 
     if plan.console_lookups() {
         subject_keys::files(dir)?;
@@ -277,30 +283,30 @@ pub(super) fn check(dir: &Path, plan: &Plan) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A mistake here would lock all staff out.
-fn check_settings(settings: &Table, plan: &Plan) -> anyhow::Result<()> {
+/// A mistake here would lock all staff out. `limit` is the scope of the console's certificate.
+fn check_settings(settings: &Table, plan: &Plan, limit: Option<&ActsFor>) -> anyhow::Result<()> {
     ensure!(!settings.contains_key("subject_keys"), "remove `subject_keys`, which --console-lookups sets");
+    ensure!(!settings.contains_key("pending"), "remove `pending`, which the deployment sets");
 
-    let known = ["address", "contexts", "context", "socket", "keys", "staff"];
+    let known = ["address", "contexts", "context", "socket", "keys", SECOND_PERSON, "staff"];
     if let Some(key) = settings.keys().find(|key| !known.contains(&key.as_str())) {
         bail!("{key:?} is no setting; list persons below [staff]");
     }
 
-    let is_role = |role: &Value| role.as_str().is_some_and(|role| ROLES.contains(&role));
-    for (subject, roles) in settings.get("staff").and_then(Value::as_table).into_iter().flatten() {
+    let is_choice = |choice: &Value| matches!(choice.as_str(), Some("all" | "personal-data"));
+    ensure!(
+        settings.get(SECOND_PERSON).is_none_or(is_choice),
+        "`{SECOND_PERSON}` is \"all\" or \"personal-data\""
+    );
+
+    for (subject, rights) in settings.get("staff").and_then(Value::as_table).into_iter().flatten() {
         ensure!(
             !subject.is_empty() && subject.trim() == subject,
             "{subject:?} is empty, or has a space at one end"
         );
-        let is_valid = roles.as_array().is_some_and(|roles| roles.iter().all(is_role));
-        ensure!(
-            is_valid,
-            "{subject:?} needs quotes, and a list in brackets of these roles: {}",
-            ROLES.join(", ")
-        );
 
-        for role in roles.as_array().into_iter().flatten().filter_map(Value::as_str) {
-            if let Some(option) = missing_option(role, plan) {
+        for role in checked_roles(subject, rights, limit)? {
+            if let Some(option) = missing_option(&role, plan) {
                 bail!(
                     "{subject:?} has the role {role}, which needs {option}; give that option, or remove the role"
                 );
@@ -308,6 +314,36 @@ fn check_settings(settings: &Table, plan: &Plan) -> anyhow::Result<()> {
         }
     }
     Ok(())
+}
+
+/// A person's roles. Fails if the console would refuse the person's line.
+fn checked_roles(subject: &str, rights: &Value, limit: Option<&ActsFor>) -> anyhow::Result<Vec<String>> {
+    let format = || {
+        format!(
+            "{subject:?} needs quotes, and a list in brackets of these roles: {}. For a department, write \
+             {{ roles = [...], acts_for = [...] }}",
+            ROLES.join(", ")
+        )
+    };
+
+    let roles = match rights.clone().try_into().ok().with_context(format)? {
+        Rights::Unscoped(roles) => roles,
+        Rights::Scoped { roles, acts_for } => {
+            let scope =
+                ActsFor::new(acts_for).with_context(|| format!("correct `acts_for` of {subject:?}"))?;
+            if let Some(limit) = limit.filter(|limit| !limit.includes(&scope)) {
+                bail!("the console's certificate acts only for {limit}; narrow `acts_for` of {subject:?}");
+            }
+            ensure!(
+                !roles.iter().any(|role| role == "supervisor"),
+                "{subject:?} is a supervisor, who acts for the whole bureau; remove that role, or the scope"
+            );
+            roles
+        }
+    };
+
+    ensure!(roles.iter().all(|role| ROLES.contains(&role.as_str())), format());
+    Ok(roles)
 }
 
 /// The option that a staff role needs, unless the operator has chosen it.

@@ -193,7 +193,7 @@ fn staff_console(bureau: &Bureau<'_>, overlay: &mut Overlay) -> anyhow::Result<(
     }
 
     let console::Deployed { console, proxy, ports: [public, provider] } =
-        console::files(bureau.dir, context, Some(8443), keys_dir.as_deref())?;
+        console::files(bureau.dir, context, Some(8443), keys_dir.as_deref(), "/var/lib/muniment")?;
     overlay.component("console");
     overlay.component("console-store");
 

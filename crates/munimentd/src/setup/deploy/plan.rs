@@ -8,6 +8,7 @@ use anyhow::{Context as _, bail, ensure};
 use clap::{Args, ValueEnum};
 use serde::{Deserialize, Serialize};
 
+use super::scopes::Scopes;
 use super::time_zone::{self, ZONES};
 
 pub(crate) const FILE: &str = "deploy.toml";
@@ -96,6 +97,9 @@ pub(crate) struct Plan {
     /// =false.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     console_lookups: Option<bool>,
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "Scopes::is_empty")]
+    pub(super) acts_for: Scopes,
 }
 
 impl Plan {
@@ -132,6 +136,7 @@ impl Plan {
             stamps: self.stamps.or(earlier.stamps),
             console_grants: chosen(self.console_grants, earlier.console_grants),
             console_lookups: chosen(self.console_lookups, earlier.console_lookups),
+            acts_for: earlier.acts_for,
         }
     }
 

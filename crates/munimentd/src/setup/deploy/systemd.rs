@@ -81,7 +81,7 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
             own.add_below(keys_dir, subject_keys::files(bureau.dir)?);
         }
 
-        let deployed = console::files(bureau.dir, own, None, keys_dir)?;
+        let deployed = console::files(bureau.dir, own, None, keys_dir, "/var/lib/muniment-console")?;
         add(&mut files, "muniment-console", with_time_zone(deployed.console));
         add(&mut files, "muniment-console-proxy", deployed.proxy);
     }
