@@ -26,7 +26,8 @@ type Record struct {
 
 	// Stream and Sequence optionally place the record in an ordered source, such as an outbox table. The
 	// ledger appends an unchanged record only once, however often and late it is submitted. Sequence counts
-	// from 0 without gaps. The client needs a stream key: see [Config].
+	// from 0 without gaps. The client needs a stream key: see [Config]. With a department's certificate, the
+	// stream must begin with "department/NAME/", where NAME is the name in that certificate.
 	Stream   string
 	Sequence uint64
 

@@ -38,6 +38,8 @@ func (l relayedLedger) prepare(record relayed.Record) *prepared {
 	return &prepared{blind: record.Blind, bytes: bytes, digest: l.client.suite.Digest("record", record.Blind[:], bytes)}
 }
 
+func (l relayedLedger) Scope() []string { return l.client.pool.Identity.Scope() }
+
 func (l relayedLedger) Digest(record relayed.Record) verify.Hash { return l.prepare(record).digest }
 
 func (l relayedLedger) Find(ctx context.Context, record relayed.Record) (leaf uint64, isFound bool, err error) {
@@ -99,6 +101,9 @@ func (l relayedLedger) nextPage(
 		return nil, err
 	}
 	for i, entry := range entries {
+		if entry.Record == nil && l.Scope() != nil {
+			continue // It is another department's.
+		}
 		if entry.Record == nil {
 			return nil, fmt.Errorf("muniment: leaf %d is withheld: use a certificate of bureau %d",
 				entry.Leaf, l.client.bureau)

@@ -32,7 +32,11 @@ const hefeiDomain = "hefei.dev.anhui.example"
 // mint has a bureau's CA of the shared ledger issue a certificate for a name in Hefei's trust domain.
 func mint(t *testing.T, issuer, path string, validFor time.Duration) tls.Certificate {
 	t.Helper()
-	ca := keyPair(t, sharedDir(t), issuer, "ca")
+	return mintWith(t, keyPair(t, sharedDir(t), issuer, "ca"), path, validFor)
+}
+
+func mintWith(t *testing.T, ca tls.Certificate, path string, validFor time.Duration) tls.Certificate {
+	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
 	template := &x509.Certificate{
 		NotBefore:   time.Now().Add(-2 * time.Hour),
@@ -150,6 +154,7 @@ func TestOnlyANodeCertifiedByItsOwnBureauIsBelieved(t *testing.T) {
 	cosignedLeaf(t)
 	for want, pair := range map[string]tls.Certificate{
 		"which is not a node": mint(t, "hefei", "/client/gateway", time.Hour),
+		"org_3Aa, which is":   mint(t, "hefei", "/node/hefei/acts-for/org_3Aa", time.Hour),
 		"is not spiffe://":    mint(t, "hefei", "/node/a/b", time.Hour),
 		"unknown authority":   mint(t, "bozhou", "/node/hefei", time.Hour),
 		"has expired":         mint(t, "hefei", "/node/hefei", -time.Hour),

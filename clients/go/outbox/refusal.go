@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"muniment.example/muniment"
@@ -22,7 +23,7 @@ func isFaultOfRow(ctx context.Context, ledger relayed.Ledger, err error) bool {
 		return !violates(refusal, "request_id")
 	case muniment.ErrClientClock: // A decision is dated in the future.
 		return violates(refusal, "occurred_at")
-	case muniment.ErrNotPermitted: // It names no field, so the cause may be the row's kind or the certificate.
+	case muniment.ErrNotPermitted: // It names no field, so the cause may be the row's kind or parties, or the certificate.
 		return mayWrite(ctx, ledger)
 	}
 	return false
@@ -36,19 +37,27 @@ func violates(refusal *muniment.RefusedError, field string) bool {
 // mayWrite reports whether the certificate is shown to allow an ordinary record. A member looks at the request ID
 // only after the caller's rights.
 func mayWrite(ctx context.Context, ledger relayed.Ledger) bool {
-	_, encoded, err := encode(probe())
-	if err == nil {
-		_, err = ledger.Submit(ctx, window(0).requestID([16]byte{}), relayed.Record{Bytes: encoded})
+	// A department may report only in its own names.
+	providers := ledger.Scope()
+	if providers == nil {
+		providers = []string{"bureau:probe"}
 	}
-	return errors.Is(err, muniment.ErrExpired)
+
+	return slices.ContainsFunc(providers, func(provider string) bool {
+		_, encoded, err := encode(probe(strings.ReplaceAll(provider, "*", "probe")))
+		if err == nil {
+			_, err = ledger.Submit(ctx, window(0).requestID([16]byte{}), relayed.Record{Bytes: encoded})
+		}
+		return errors.Is(err, muniment.ErrExpired)
+	})
 }
 
 // probe returns an ordinary record. Submit it only under a request ID from 1970, which the ledger never accepts.
-func probe() muniment.Record {
+func probe(provider string) muniment.Record {
 	return muniment.Record{
 		OccurredAt: time.Now(), Actor: muniment.Actor{System: "system:outbox-relay"},
 		Body: muniment.AccessExecuted{
-			Side: muniment.SideProvider, Exchange: "probe", Provider: "bureau:probe", Consumer: "bureau:other",
+			Side: muniment.SideProvider, Exchange: "probe", Provider: provider, Consumer: "bureau:other",
 			DataSet: "dataset:probe",
 		},
 	}

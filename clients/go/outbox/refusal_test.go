@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"bytes"
 	"context"
 	"testing"
 
@@ -13,6 +14,8 @@ type refusingLedger struct {
 	relayed.Ledger
 	reason muniment.Reason
 }
+
+func (refusingLedger) Scope() []string { return nil }
 
 func (l refusingLedger) Submit(context.Context, [16]byte, relayed.Record) (uint64, error) {
 	return 0, &muniment.RefusedError{Reason: l.reason}
@@ -38,6 +41,31 @@ func TestTheWordsOfARefusalDoNotDecideWhoseFaultItIs(t *testing.T) {
 		}
 		if got := isFaultOfRow(t.Context(), refusingLedger{reason: test.ofProbe}, err); got != test.want {
 			t.Errorf("%+v: got %v", test, got)
+		}
+	}
+}
+
+// A departmentsLedger permits only the records that name one party.
+type departmentsLedger struct {
+	relayed.Ledger
+	owned string
+}
+
+func (departmentsLedger) Scope() []string { return []string{"org:cdc", "org:health-*"} }
+
+func (l departmentsLedger) Submit(_ context.Context, _ [16]byte, record relayed.Record) (uint64, error) {
+	if bytes.Contains(record.Bytes, []byte(l.owned)) {
+		return 0, &muniment.RefusedError{Reason: muniment.ErrExpired}
+	}
+	return 0, &muniment.RefusedError{Reason: muniment.ErrNotPermitted}
+}
+
+func TestADepartmentsRowIsAtFaultOnlyIfTheBureauOwnsANameInItsScope(t *testing.T) {
+	refusal := &muniment.RefusedError{Reason: muniment.ErrNotPermitted}
+
+	for owned, want := range map[string]bool{"org:cdc": true, "org:health-probe": true, "org:police": false} {
+		if got := isFaultOfRow(t.Context(), departmentsLedger{owned: owned}, refusal); got != want {
+			t.Errorf("%s: got %v", owned, got)
 		}
 	}
 }

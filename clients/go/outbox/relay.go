@@ -105,7 +105,7 @@ func (r Relay) reportSetAside(rowID int64, reason error) {
 
 // Orphans lists the leaves of records whose rows are gone, because a restore lost them or because they were deleted.
 // It considers the bureau's records that were accepted at or after since, have this Actor.System, and have no stream.
-// The relay need not be running.
+// With a department's certificate, it considers only those that the department may read. The relay need not be running.
 func (r Relay) Orphans(ctx context.Context, since time.Time, system string) (leaves []uint64, err error) {
 	if r.Table == nil {
 		return nil, errNoTable

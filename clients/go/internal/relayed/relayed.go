@@ -25,13 +25,16 @@ type Listed struct {
 
 // A Ledger calls only the members of the client's bureau, because nothing proves that a record is absent.
 type Ledger interface {
+	// Scope returns the party names and prefixes of a department's certificate. It is nil for a whole bureau's.
+	Scope() []string
 	// Digest returns the digest that the record has in the ledger.
 	Digest(record Record) verify.Hash
 	// Find returns the unproven leaf of a record. It sees every write that completed before it.
 	Find(ctx context.Context, record Record) (leaf uint64, isFound bool, err error)
 	// Submit returns the unproven leaf of a record. All attempts have this request ID.
 	Submit(ctx context.Context, requestID [16]byte, record Record) (leaf uint64, err error)
-	// List passes on the bureau's records that were accepted at or after a time, page by page.
+	// List passes on the bureau's records that were accepted at or after a time, page by page. A department gets
+	// only those that it may read.
 	List(ctx context.Context, since time.Time, visit func([]Listed) error) error
 }
 

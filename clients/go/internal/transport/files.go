@@ -21,7 +21,7 @@ func CertificateFiles(certificateFile, keyFile string) CertificateSource {
 		if err != nil {
 			return pair, fmt.Errorf("certificate %s with key %s: %w", certificateFile, keyFile, err)
 		}
-		if _, _, err := spiffeID(pair.Leaf); err != nil {
+		if _, err := spiffeIDOf(pair.Leaf); err != nil {
 			return pair, fmt.Errorf("certificate %s: %w", certificateFile, err)
 		}
 		return pair, nil

@@ -6,7 +6,9 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/url"
 	"regexp"
+	"strings"
 	"sync"
 )
 
@@ -24,8 +26,7 @@ type Identity struct {
 
 	mu          sync.Mutex
 	certificate *tls.Certificate
-	domain      string
-	role        string
+	id          spiffeID
 	roots       map[string]*x509.CertPool
 }
 
@@ -42,7 +43,14 @@ func LoadIdentity(certificate CertificateSource, authorities AuthoritySource) (*
 func (i *Identity) IsOutside() bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.role == "outside"
+	return i.id.role == "outside"
+}
+
+// Scope returns the party names and prefixes of a department's certificate. It is nil for a whole bureau's.
+func (i *Identity) Scope() []string {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.id.scope
 }
 
 // reload reads the sources again. A key pair or a set of CAs that cannot be used, as in the middle of a
@@ -61,14 +69,14 @@ func (i *Identity) readPair() error {
 	if len(pair.Certificate) == 0 || pair.PrivateKey == nil {
 		return errors.New("the client's certificate or its key is empty: supply both")
 	}
-	var domain, role string
+	var id spiffeID
 	if pair.Leaf, err = x509.ParseCertificate(pair.Certificate[0]); err == nil {
-		domain, role, err = spiffeID(pair.Leaf)
+		id, err = spiffeIDOf(pair.Leaf)
 	}
 	if err != nil {
 		return fmt.Errorf("the client's certificate: %w", err)
 	}
-	i.certificate, i.domain, i.role = &pair, domain, role
+	i.certificate, i.id = &pair, id
 	return nil
 }
 
@@ -82,7 +90,7 @@ func (i *Identity) readAuthorities() error {
 	}
 	roots := map[string]*x509.CertPool{}
 	for domain, pool := range given {
-		switch domain = cmp.Or(domain, i.domain); {
+		switch domain = cmp.Or(domain, i.id.domain); {
 		case pool == nil:
 			return fmt.Errorf("the authority of trust domain %q is nil: supply its CA", domain)
 		case roots[domain] != nil:
@@ -110,7 +118,7 @@ type Peer struct {
 // certificate is valid.
 func (i *Identity) config(host string, peer *Peer) *tls.Config {
 	i.mu.Lock()
-	certificate, ownDomain, roots := i.certificate, i.domain, i.roots
+	certificate, ownDomain, roots := i.certificate, i.id.domain, i.roots
 	i.mu.Unlock()
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -136,38 +144,55 @@ func (i *Identity) config(host string, peer *Peer) *tls.Config {
 // verifyNode checks that a chain names a node and leads to the CA of that node's own trust domain, so that
 // no bureau can issue certificates for another bureau's nodes. It returns the trust domain.
 func verifyNode(chain []*x509.Certificate, roots map[string]*x509.CertPool) (string, error) {
-	domain, role, err := spiffeID(chain[0])
+	id, err := spiffeIDOf(chain[0])
 	switch {
 	case err != nil:
 		return "", fmt.Errorf("the server's certificate: %w", err)
-	case role != "node":
+	case id.role != "node" || id.scope != nil:
 		return "", fmt.Errorf("the server's certificate names %s, which is not a node", chain[0].URIs[0])
-	case roots[domain] == nil:
-		return "", fmt.Errorf("no CA is configured for the node's trust domain %q", domain)
+	case roots[id.domain] == nil:
+		return "", fmt.Errorf("no CA is configured for the node's trust domain %q", id.domain)
 	}
-	options := x509.VerifyOptions{Roots: roots[domain], Intermediates: x509.NewCertPool()}
+	options := x509.VerifyOptions{Roots: roots[id.domain], Intermediates: x509.NewCertPool()}
 	for _, intermediate := range chain[1:] {
 		options.Intermediates.AddCert(intermediate)
 	}
 	if _, err := chain[0].Verify(options); err != nil {
 		return "", fmt.Errorf("the certificate of %s: %w", chain[0].URIs[0], err)
 	}
-	return domain, nil
+	return id.domain, nil
 }
 
+const optionalScope = `(?:/acts-for((?:/[\w.-]+)+))?`
+
 var (
-	spiffeURI  = regexp.MustCompile(`^spiffe://([\w.-]{1,255})/([\w.-]{1,255})/[\w.-]{1,255}$`)
+	spiffeURI  = regexp.MustCompile(`^spiffe://([\w.-]{1,255})/([\w.-]{1,255})/[\w.-]{1,255}` + optionalScope + `$`)
 	dotSegment = regexp.MustCompile(`/\.\.?(/|$)`)
 )
 
-func spiffeID(certificate *x509.Certificate) (domain, role string, err error) {
+// A spiffeID is the one URI in a certificate. Nodes judge the entries of a scope.
+type spiffeID struct {
+	domain, role string
+	scope        []string
+}
+
+func spiffeIDOf(certificate *x509.Certificate) (spiffeID, error) {
 	if len(certificate.URIs) != 1 {
-		return "", "", fmt.Errorf("it has %d URI names, but needs exactly one", len(certificate.URIs))
+		return spiffeID{}, fmt.Errorf("it has %d URI names, but needs exactly one", len(certificate.URIs))
 	}
 	uri := certificate.URIs[0].String()
 	parts := spiffeURI.FindStringSubmatch(uri)
 	if parts == nil || dotSegment.MatchString(uri) {
-		return "", "", fmt.Errorf("its URI %.120q is not spiffe://<trust domain>/<role>/<name>", uri)
+		return spiffeID{}, fmt.Errorf("its URI %.120q is not spiffe://<trust domain>/<role>/<name>", uri)
 	}
-	return parts[1], parts[2], nil
+
+	id := spiffeID{domain: parts[1], role: parts[2]}
+	for _, segment := range strings.Split(parts[3], "/")[1:] {
+		entry, err := url.PathUnescape(strings.ReplaceAll(segment, "_", "%"))
+		if err != nil {
+			return spiffeID{}, fmt.Errorf("its URI %.120q has an invalid scope: see docs/operate/departments.md", uri)
+		}
+		id.scope = append(id.scope, entry)
+	}
+	return id, nil
 }

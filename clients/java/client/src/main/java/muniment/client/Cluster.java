@@ -15,6 +15,7 @@ import muniment.verifier.TrustFile;
 /** The members that the caller named. No other address is ever dialled. Thread-safe. */
 final class Cluster {
   private final List<Member> members;
+  private final Dialer dialer;
   private final TrustFile trust;
   private final TrustedBureau trusted;
   private final boolean isOutsider;
@@ -25,9 +26,15 @@ final class Cluster {
         endpoints.stream()
             .map(address -> new Member(address, dialer))
             .collect(toUnmodifiableList());
+    this.dialer = dialer;
     this.trust = trust;
     trusted = new TrustedBureau(members, dialer, trustedMember);
     isOutsider = dialer.isOutsider();
+  }
+
+  /** Returns the names and prefixes in a department's certificate, or else none. */
+  List<String> scope() {
+    return dialer.scope();
   }
 
   /** A response, and the endpoint that sent it. */

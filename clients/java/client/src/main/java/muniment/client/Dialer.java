@@ -184,6 +184,11 @@ final class Dialer {
     }
   }
 
+  /** Returns the names and prefixes in a department's certificate, or else none. */
+  List<String> scope() {
+    return identity.get().scope();
+  }
+
   private Identity requireSameDomain(Identity next) {
     if (!next.trustDomain().equals(trustDomain)) {
       throw new ConfigurationException(

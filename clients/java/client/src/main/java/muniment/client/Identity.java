@@ -69,6 +69,10 @@ final class Identity extends X509ExtendedKeyManager {
     return id.trustDomain();
   }
 
+  List<String> scope() {
+    return id.scope();
+  }
+
   /** Returns whether this is the certificate of a bureau without a member. */
   boolean isOutside() {
     return id.role().equals("outside");

@@ -47,12 +47,12 @@ final class OutboxRefusals {
   }
 
   /** An ordinary record. Submit it only under an id from 1970, which the ledger never accepts. */
-  private static LedgerRecord probe() {
+  private static LedgerRecord probe(String provider) {
     AccessExecuted access =
         AccessExecuted.builder()
             .side(Side.PROVIDER)
             .exchange("probe")
-            .provider("bureau:probe")
+            .provider(provider)
             .consumer("bureau:other")
             .dataSet("dataset:probe")
             .build();
@@ -60,11 +60,26 @@ final class OutboxRefusals {
   }
 
   /**
-   * NOT_PERMITTED names no field, so its cause may be the row's kind or the certificate. A member
-   * looks at the request id only after the caller's rights.
+   * NOT_PERMITTED names no field, so its cause may be the row's kind or parties, or the
+   * certificate. A member looks at the request id only after the caller's rights.
    */
   private static boolean mayWrite(MunimentClient client) {
-    Prepared probe = client.session().writes().prepare(List.of(probe())).slots.get(0).record;
+    // A department may report only in its own names.
+    List<String> scope = client.session().cluster().scope();
+    List<String> providers = scope.isEmpty() ? List.of("bureau:probe") : scope;
+
+    return providers.stream().anyMatch(entry -> mayReportAs(client, entry.replace("*", "probe")));
+  }
+
+  private static boolean mayReportAs(MunimentClient client, String provider) {
+    Prepared probe;
+    try {
+      probe = client.session().writes().prepare(List.of(probe(provider))).slots.get(0).record;
+    } catch (RefusedException e) {
+      // The prefix's scheme has no such name.
+      return false;
+    }
+
     RefusedException refusal =
         new OutboxLedger(client).submit(List.of(probe), OutboxWindow.at(0)).get(0).refusal();
     return refusal != null && refusal.reason() == Reason.EXPIRED;

@@ -99,11 +99,18 @@ final class SettingsTest {
   @Test
   void aSpiffeIdHasOneForm() throws Exception {
     assertEquals(
-        new SpiffeId("hefei.example", "node"), SpiffeId.parse("spiffe://hefei.example/node/1"));
+        new SpiffeId("hefei.example", "node", List.of()),
+        SpiffeId.parse("spiffe://hefei.example/node/1"));
+    assertEquals(
+        new SpiffeId("a", "client", List.of("org:cdc", "org:health-*")),
+        SpiffeId.parse("spiffe://a/client/health/acts-for/org_3Acdc/org_3Ahealth-_2A"));
     for (String uri :
         List.of(
             "spiffe://a/node",
             "spiffe://a/node/1/2",
+            "spiffe://a/node/1/acts-for/org_3Ahealth",
+            "spiffe://a/client/health/acts-for",
+            "spiffe://a/client/health/acts-for/org_3",
             "spiffe://a:443/node/1",
             "spiffe://x@a/node/1",
             "SPIFFE://a/node/1",

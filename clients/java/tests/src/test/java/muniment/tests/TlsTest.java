@@ -25,6 +25,7 @@ import muniment.client.ClientBuilder;
 import muniment.client.ConfigurationException;
 import muniment.client.MunimentClient;
 import muniment.client.Query;
+import muniment.client.RefusedException;
 import muniment.client.UnavailableException;
 import muniment.verifier.TrustFile;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
@@ -82,6 +83,19 @@ final class TlsTest {
     }
     try (MunimentClient client = with(issued).build()) {
       assertTrue(client.submit(access()).isProven());
+    }
+  }
+
+  @Test
+  void aDepartmentsCertificateIsHeldToItsScope() throws Exception {
+    Mint.Issued issued = hefei.issue(directory, "client/health/acts-for/org_3Ahealth", "EC", DAY);
+
+    try (MunimentClient client = with(issued).build()) {
+      assertTrue(client.get(0).isProven());
+
+      RefusedException refusal =
+          assertThrows(RefusedException.class, () -> client.submit(access()));
+      assertMentions("acts only for org:health", refusal);
     }
   }
 
