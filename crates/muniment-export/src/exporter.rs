@@ -100,8 +100,13 @@ impl Identity {
         let no_bureau =
             || UsageError("the context has no bureau: run `muniment context set --bureau`".to_owned());
         let bureau = client.bureau().ok_or_else(no_bureau)?.0;
+        let acts_for = client.acts_for().map(|scope| scope.entries().to_vec()).unwrap_or_default();
 
-        Ok(Self { ledger_id: client.trust().ledger_id.to_string(), bureau, include })
+        Ok(Self { ledger_id: client.trust().ledger_id.to_string(), bureau, acts_for, include })
+    }
+
+    fn scope(&self) -> String {
+        if self.acts_for.is_empty() { "the whole bureau".to_owned() } else { self.acts_for.join(", ") }
     }
 
     pub(crate) fn check(&self, wanted: &Self) -> Result<(), UsageError> {
@@ -112,6 +117,8 @@ impl Identity {
                 "it is the export of bureau {}, and the context is bureau {}'s",
                 self.bureau, wanted.bureau
             )
+        } else if self.acts_for != wanted.acts_for {
+            format!("it is an export for {}, and the context acts for {}", self.scope(), wanted.scope())
         } else if self.include != wanted.include {
             format!("it was begun {}", as_option(&self.include))
         } else {

@@ -73,19 +73,18 @@ impl<'a> Extract<'a> {
         &self.present.governed.owners.today
     }
 
-    /// The names and prefixes that a bureau owns.
-    fn names_of(&self, bureau: BureauNumber) -> BTreeSet<String> {
-        let parties = self.parties();
-        let own_names = parties.of(bureau).into_iter().flat_map(|known| known.own_names.clone());
+    /// The names and prefixes that the caller owns.
+    fn own_names(&self) -> BTreeSet<String> {
+        let listed = self.parties().owners.entries_of(self.present.bureau);
+        let in_scope = self.present.acts_for.iter().flat_map(|scope| scope.entries().iter().cloned());
 
-        let listed = own_names.chain(parties.list(bureau).into_keys());
-        listed.filter(|name| parties.owner(name) == Some(bureau)).collect()
+        listed.chain(in_scope).filter(|name| self.present.owns(name)).collect()
     }
 
     #[must_use]
     pub(crate) fn rights(&self) -> ReadRights {
         let reads_all = self.present.audience.reads_all;
-        let names = if reads_all { BTreeSet::new() } else { self.names_of(self.present.bureau) };
+        let names = if reads_all { BTreeSet::new() } else { self.own_names() };
         ReadRights { reads_all, names }
     }
 
@@ -122,7 +121,7 @@ impl<'a> Extract<'a> {
     }
 
     fn reads_by(&self, name: &str) -> bool {
-        !self.present.audience.reads_all && self.parties().owner(name) == Some(self.present.bureau)
+        !self.present.audience.reads_all && self.present.owns(name)
     }
 
     /// Compares withheld leaves with a quorum's answer for the caller's names, and for those `seen` under its
@@ -194,7 +193,8 @@ impl<'a> Extract<'a> {
     }
 
     fn check_readable(&self, found: &LedgerRecord) -> Result<(), Error> {
-        let is_readable = self.present.audience.reads_all || found.stub.submitter == self.present.bureau;
+        let is_own = found.stub.submitter == self.present.bureau && self.present.acts_for.is_none();
+        let is_readable = self.present.audience.reads_all || is_own;
         if is_readable && found.is_withheld() {
             return Err(Error::WronglyWithheld(found.leaf));
         }

@@ -62,6 +62,9 @@ fn checksum(content: &impl Serialize) -> anyhow::Result<String> {
 pub(crate) struct Identity {
     pub(crate) ledger_id: String,
     pub(crate) bureau: u32,
+    /// The scope of a department. Empty for a whole bureau.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) acts_for: Vec<String>,
     pub(crate) include: Included,
 }
 

@@ -157,7 +157,8 @@ fn check_rows(
         check_columns(leaf, from_stub, &stub_row(leaf, &stub, is_withheld)?)?;
         ensure!(stub.accepted_at.0 / DAY_MS == part.accepted_day, "leaf {leaf} belongs to another day");
 
-        let is_readable = part.reads_all || stub.submitter.0 == part.identity.bureau;
+        let is_own = stub.submitter.0 == part.identity.bureau && part.identity.acts_for.is_empty();
+        let is_readable = part.reads_all || is_own;
         ensure!(!is_withheld || !is_readable, "leaf {leaf} is withheld, although the bureau may read it");
 
         if let Some(current) = corrected.get(&leaf.0) {

@@ -96,7 +96,7 @@ async fn confidential(ledger: Ledger<'_>, spellings: &[String], corrections: &Co
     Ok(found)
 }
 
-/// An ordinary bureau must name itself in a question. So this asks once for each way in which it can have the right
+/// An ordinary bureau or a department must name itself in a question. So this asks once for each way in which it can have the right
 /// to read a licence record. `None` if it has a right that no question can express.
 async fn as_party(
     ledger: Ledger<'_>,
@@ -106,13 +106,8 @@ async fn as_party(
     let Some(bureau) = ledger.client.bureau() else { return Ok(None) };
     let parties = Parties::read(ledger.client, ledger.freshness).await?;
 
-    let mut names: Vec<String> = parties.list(bureau).into_keys().collect();
-    let has_prefix = names.iter().any(|name| name.ends_with('*'));
-    if has_prefix || !parties.has_lists() {
-        return Ok(None);
-    }
-    names.extend(parties.of(bureau).into_iter().flat_map(|own| own.own_names.clone()));
-    names.retain(|name| parties.owner(name) == Some(bureau));
+    let names = parties.own_names(bureau, ledger.acts_for());
+    let Some(names) = names.filter(|_| parties.has_lists()) else { return Ok(None) };
 
     let mut found = ask(ledger, Question { submitters: vec![bureau.0], ..question.clone() }).await?;
     found.extend(confidential(ledger, &question.licences, corrections).await?);

@@ -56,6 +56,11 @@ pub trait Source: Sync {
     /// The caller's scope, if it is a department. Records of its own bureau can then be withheld from it.
     fn acts_for(&self) -> Option<&ActsFor>;
 
+    /// Whether the caller acts and reads under a name.
+    fn owns(&self, name: &str, parties: &Parties) -> bool {
+        self.caller().is_some_and(|bureau| parties.is_own(bureau, self.acts_for(), name))
+    }
+
     /// The current time.
     fn now(&self) -> UnixMillis;
 

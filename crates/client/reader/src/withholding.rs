@@ -44,7 +44,8 @@ impl Withholding {
         if reads_all {
             return Err(Error::WronglyWithheld(*first));
         }
-        if let Some(own) = ledger.caller().and_then(|caller| self.submitters.get(&caller.0)) {
+        let whole_bureau = ledger.caller().filter(|_| ledger.acts_for().is_none());
+        if let Some(own) = whole_bureau.and_then(|caller| self.submitters.get(&caller.0)) {
             return Err(Error::WronglyWithheld(*own));
         }
 

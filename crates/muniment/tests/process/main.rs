@@ -17,6 +17,7 @@ mod corrections;
 mod decisions;
 mod default_time;
 mod demo;
+mod department_reads;
 mod departments;
 mod deploy;
 mod evidence;

@@ -13,12 +13,14 @@
 //! | For which records does a case's closing count? | `closings` |
 //! | Can the bureau concerned read it? | `readers` |
 //! | Has that bureau answered? | `answered` |
+//! | If the caller is a department, does it concern a sibling? | `department` |
 
 mod answered;
 mod closings;
 mod counting;
 mod cover;
 mod decided;
+mod department;
 mod judge;
 mod needs;
 mod notice;
@@ -35,6 +37,7 @@ use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_reader::corrections::{Correction, with_corrections};
 use muniment_reader::{Corrections, Owners};
+use muniment_state_machine::Department;
 
 pub(crate) use self::closings::closed_case;
 pub(crate) use self::counting::Counting;
@@ -69,6 +72,8 @@ pub struct Context {
     pub(crate) catalogue_changes: BTreeSet<UnixMillis>,
     /// When rules version 4 was last approved. `None` if the ledger was founded with it.
     pub(crate) upgraded_at: Option<UnixMillis>,
+    /// The caller, if it is a department.
+    pub(crate) department: Option<Department>,
 }
 
 impl Context {
@@ -86,6 +91,7 @@ impl Context {
             reused_ids: BTreeMap::new(),
             catalogue_changes: BTreeSet::new(),
             upgraded_at: None,
+            department: None,
         }
     }
 
@@ -103,6 +109,7 @@ impl Context {
         self.add_answers(found, &mut view);
 
         noticed.mark_other_days(&mut view.findings);
+        self.mark_siblings(&mut view);
         view.describe(found);
         View { corrections: self.corrections.printed(found), ..view }
     }

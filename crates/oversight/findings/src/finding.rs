@@ -32,7 +32,8 @@ pub struct Finding {
     /// The bureau that it concerns. `None` if no bureau answers for the name.
     #[prost(uint32, optional, tag = "5")]
     pub bureau: Option<u32>,
-    /// The other bureau whose data or licence was used. `None` unless it is [about a use](Self::is_about_use).
+    /// The other bureau whose data or licence was used, or a department's own if a sibling used its data. `None`
+    /// unless it is [about a use](Self::is_about_use).
     #[prost(uint32, optional, tag = "6")]
     pub provider: Option<u32>,
     /// The bureau on whose word it rests, unless the concerned bureau's own record suffices.
@@ -114,6 +115,9 @@ pub struct Finding {
     /// Whether a closing or an issuer's record that the caller may not read could give it another state.
     #[prost(bool, tag = "27")]
     pub is_state_uncertain: bool,
+    /// Whether the caller is a department, and it concerns another name of the same bureau.
+    #[prost(bool, tag = "33")]
+    pub is_of_sibling: bool,
 }
 
 /// Whose records show a finding.

@@ -17,7 +17,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::follow_up::{Answer, FindingType};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, Stub, UnixMillis};
-use muniment_reader::Supervisors;
+use muniment_reader::{Source, Supervisors};
 
 pub use self::case::{Case, CaseMark, CaseState, Closing, Doubt};
 pub(crate) use self::decision::{DecidedBy, Decision};
@@ -56,6 +56,8 @@ pub struct FollowUp {
     /// What those decide, by each leaf that they are about.
     told: BTreeMap<LeafIndex, Vec<Told>>,
     caller: Option<BureauNumber>,
+    /// Whether the caller lacks the replies and cases that begin with, or include, a sibling's record.
+    is_department: bool,
 }
 
 /// What decides which replies are about a finding, and whether the caller learns of its closings.
@@ -73,8 +75,13 @@ pub(crate) struct Origin {
 }
 
 impl FollowUp {
-    pub(crate) fn of(caller: Option<BureauNumber>) -> Self {
-        Self { caller, ..Self::default() }
+    pub(crate) fn of(source: &dyn Source) -> Self {
+        Self { caller: source.caller(), is_department: source.acts_for().is_some(), ..Self::default() }
+    }
+
+    /// Whether the caller can read every case against a bureau.
+    fn reads_cases_of(&self, accused: BureauNumber) -> bool {
+        self.caller == Some(accused) && !self.is_department
     }
 
     /// Adds a record of [`KINDS`]. Records must come in the order of their leaves.
@@ -227,11 +234,15 @@ impl FollowUp {
         let may_have_replied = self.last_withheld.get(&bureau).is_some_and(|last| *last > since);
         finding.is_reply_withheld = finding.awaits_reply() && may_have_replied;
 
-        let reads_its_cases = self.caller == Some(BureauNumber(bureau));
+        let reads_its_cases = self.reads_cases_of(BureauNumber(bureau));
         let may_be_closed = self.may_have_untold_closing(leaf, origin.provider);
         let may_have_answered_case =
             may_have_replied && self.last_withheld_case > Some(leaf) && !finding.is_settled_by_closing();
         finding.is_state_uncertain |= !reads_its_cases && (may_be_closed || may_have_answered_case);
+
+        // A reply that names a sibling's record first may also replace an answer that the department can read.
+        let may_be_replaced = may_have_replied && !finding.awaits_reply() && !finding.is_settled_by_closing();
+        finding.is_state_uncertain |= self.is_department && may_be_replaced;
     }
 }
 

@@ -10,10 +10,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::grant_index::Order;
 use muniment_core::terms::cited;
-use muniment_core::v1::AuthorisationGranted;
 use muniment_core::v1::record::Body;
+use muniment_core::v1::{AuthorisationGranted, Record};
 use muniment_core::{BureauNumber, Kind, LeafIndex};
-use muniment_reader::Parties;
+use muniment_reader::{Parties, Source};
 
 use self::applicants::Applicants;
 use self::group::Group;
@@ -122,9 +122,9 @@ impl Grants {
 
     /// A bureau that recorded a grant in a name which it has lost can still read the grant, but not its later
     /// changes. Its state is then unknown.
-    pub(crate) fn withhold_outdated(&mut self, caller: u32, parties: &Parties) {
+    pub(crate) fn withhold_outdated(&mut self, source: &dyn Source, parties: &Parties) {
         for (_, known) in self.known.range_mut(..self.last_withheld.unwrap_or(LeafIndex(0))) {
-            known.take_if(|history| !history.is_party(caller, parties));
+            known.take_if(|history| history.is_foreign_to(source, parties));
         }
     }
 
@@ -194,6 +194,15 @@ impl Context {
         let found = group.map(|group| group.search(self, sought, end, Order::NewestFirst));
 
         found.into_iter().flatten().filter(|other| other.granted.leaf != grant.granted.leaf)
+    }
+}
+
+/// The terms of a grant or an amendment.
+pub fn stated_terms(record: &Record) -> Option<&AuthorisationGranted> {
+    match record.body.as_ref()? {
+        Body::AuthorisationGranted(terms) => Some(terms),
+        Body::AuthorisationAmended(amended) => amended.terms.as_ref(),
+        _ => None,
     }
 }
 

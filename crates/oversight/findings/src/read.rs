@@ -5,6 +5,7 @@ mod corrections;
 
 mod paired;
 mod period;
+mod plan;
 mod retries;
 mod reused_ids;
 mod same_id;
@@ -22,10 +23,13 @@ use muniment_reader::reads::{CONCURRENCY, days, from_day_of, get_each, is_permit
 use muniment_reader::{
     Basis, Bureaus, Corrections, Directory, Error, Result, Source, Spool, Spooled, Visit, governance,
 };
+use muniment_state_machine::Department;
 
 pub use self::collected::{Counted, Sink, Split, sort_of_report};
 use self::paired::Paired;
 pub use self::period::on_days;
+use self::plan::Plan;
+pub use self::plan::is_found_by_name;
 use self::same_id::WantedIds;
 pub use self::same_id::spellings;
 use crate::context::{Context, Counting, Needs, closed_case};
@@ -51,6 +55,8 @@ pub struct Evaluator<'a> {
     paired: Paired,
     /// The leaves of cases whose copies have been looked up.
     compared: BTreeSet<LeafIndex>,
+    /// How a period's records are found. `None` until it is needed.
+    plan: Option<Plan>,
 }
 
 /// Records whose views need more than names and corrections.
@@ -103,7 +109,7 @@ impl<'a> Evaluator<'a> {
             Directory::Roster(roster) => governance::proven(source, &roster, basis.end).await?,
             Directory::Stated(parties, bureaus) => governance::unproven(source, parties, bureaus).await?,
         };
-        let mut follow_up = FollowUp::of(source.caller());
+        let mut follow_up = FollowUp::of(source);
         let mut add = |found: &LedgerRecord| {
             if submitter.is_none() || !found.stub.confidential {
                 follow_up.add(found, &supervisors, now);
@@ -121,16 +127,20 @@ impl<'a> Evaluator<'a> {
         follow_up.place(&submitters);
         read_told_closings(source, &mut follow_up).await?;
 
+        let scope = source.caller().zip(source.acts_for().cloned());
+        let department = scope.map(|(bureau, acts_for)| Department { bureau, acts_for });
+
         let mut evaluator = Self {
             source,
             known: None,
             bureaus,
             basis,
-            context: Context { upgraded_at, ..Context::new(owners, corrections, follow_up) },
+            context: Context { upgraded_at, department, ..Context::new(owners, corrections, follow_up) },
             corrections: question,
             now,
             paired: Paired::default(),
             compared: BTreeSet::new(),
+            plan: None,
         };
         Box::pin(evaluator.link_flagged_retries()).await?;
         Ok(evaluator)
@@ -313,10 +323,7 @@ impl<'a> Evaluator<'a> {
             Ok(())
         };
         scan_until(self.source, of_kinds(&DECISIONS), self.basis.end, &mut add).await?;
-        self.source
-            .caller()
-            .into_iter()
-            .for_each(|caller| grants.withhold_outdated(caller.0, &self.context.owners.today));
+        grants.withhold_outdated(self.source, &self.context.owners.today);
         Ok(grants)
     }
 

@@ -8,6 +8,7 @@ use muniment_core::follow_up::{Answer, FindingType, ReplyNote};
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::Record;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
+use muniment_reader::statement::Statement;
 use muniment_reader::{Error, Result};
 
 use crate::ALWAYS;
@@ -139,7 +140,8 @@ impl Replying {
         found: &BTreeMap<FindingType, Finding>,
         selection: &Selection,
     ) -> Result<(), Refusal> {
-        let name = evaluator.bureaus.label(self.bureau.0);
+        let scope = evaluator.source.acts_for().map(ToString::to_string);
+        let name = scope.unwrap_or_else(|| evaluator.bureaus.label(self.bureau.0));
         let types = Vec::from_iter(found.keys().map(|kind| kind.label()));
         let such = if selection.types.is_empty() && selection.claimant.is_none() { "" } else { "such " };
 
@@ -233,6 +235,10 @@ impl Replying {
         selection: &Selection,
     ) -> Result<Vec<Draft>, RequestError> {
         let own = Selection { bureau: Some(self.bureau), ..Selection::default() };
+        // A reply for all would answer the siblings' findings too, so a department names each record.
+        let may_reply_for_all = evaluator.source.acts_for().is_none() && self.answer != Answer::Accept;
+        let is_flood = |leaves: &BTreeSet<LeafIndex>| may_reply_for_all && leaves.len() > REPEATED_MAX + 1;
+
         let mut period = accepted;
         let (mut groups, others) = loop {
             let (mut groups, mut others) = (Groups::new(), Groups::new());
@@ -251,7 +257,7 @@ impl Replying {
             )?;
 
             // Only the whole inbox shows what else a reply for all would cover.
-            if *period == ALWAYS || !groups.values().any(|leaves| self.is_flood(leaves)) {
+            if *period == ALWAYS || !groups.values().any(is_flood) {
                 break (groups, others);
             }
             period = &ALWAYS;
@@ -267,7 +273,7 @@ impl Replying {
             same.filter(|(_, first)| Some(first) <= leaves.last()).count() == 1
         };
         let floods: Vec<_> = groups
-            .extract_if(.., |group, leaves| self.is_flood(leaves) && covers_no_other(group, leaves))
+            .extract_if(.., |group, leaves| is_flood(leaves) && covers_no_other(group, leaves))
             .collect();
 
         let mut drafts = self.drafts(evaluator, groups).await?;
@@ -285,17 +291,17 @@ impl Replying {
         self.if_seen(drafts)
     }
 
-    fn is_flood(&self, leaves: &BTreeSet<LeafIndex>) -> bool {
-        self.answer != Answer::Accept && leaves.len() > REPEATED_MAX + 1
-    }
-
     /// Replies that name each record, and the corrections that they need.
     async fn drafts(&self, evaluator: &Evaluator<'_>, groups: Groups) -> Result<Vec<Draft>, RequestError> {
-        // A reply has the readers of its first record, so it names only records with the same ones.
+        // A reply has the readers of its first record, so it names only records with the same parties. Those
+        // decide which departments read it.
         let mut by_readers = BTreeMap::<_, Vec<LedgerRecord>>::new();
         for (group, leaves) in groups {
             for found in evaluator.get_all(leaves).await? {
-                let readers = (evaluator.context.party_owners(&found), found.stub.confidential);
+                let stated = found.record.as_ref().and_then(Statement::of);
+                let names = stated.into_iter().flat_map(|stated| stated.parties).map(str::to_owned);
+
+                let readers = (BTreeSet::from_iter(names), found.stub.confidential);
                 by_readers.entry((group, readers)).or_default().push(found);
             }
         }

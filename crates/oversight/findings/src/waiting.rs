@@ -138,7 +138,7 @@ impl WaitingCounter {
 
     /// Counts `all` findings like this one, of which some are `recent`.
     pub fn count(&mut self, finding: &Finding, all: usize, recent: usize) {
-        if finding.bureau == Some(self.bureau) && finding.awaits_reply() {
+        if finding.bureau == Some(self.bureau) && !finding.is_of_sibling && finding.awaits_reply() {
             let claimant = self.name(finding.claimant);
             *self.waiting.findings.entry((finding.kind(), claimant)).or_default() += all;
             self.read_again_from(finding.accepted_ms);

@@ -1,8 +1,9 @@
 //! The ledger's names, as one member reports them: which belong to one party, and who owns them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::Client;
+use muniment_core::parties::Entry;
 use muniment_core::{ActsFor, BureauNumber, LeafIndex, RulesVersion};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::{BureauParties, ListPartiesResponse};
@@ -82,6 +83,21 @@ impl Parties {
             Some(acts_for) => Department { bureau, acts_for: acts_for.clone() }.has(name, &self.names),
             None => self.owner(name) == Some(bureau),
         }
+    }
+
+    /// Every name for which [`Self::is_own`] is true, ascending. `None` if there is a prefix, whose names no index finds.
+    #[must_use]
+    pub fn own_names(&self, bureau: BureauNumber, acts_for: Option<&ActsFor>) -> Option<Vec<String>> {
+        let entries = match acts_for {
+            Some(acts_for) => acts_for.entries().to_vec(),
+            None => self.owners.entries_of(bureau).collect(),
+        };
+        if entries.iter().any(|entry| Entry(entry).prefix().is_some()) {
+            return None;
+        }
+
+        let names = BTreeSet::from_iter(entries.iter().flat_map(|name| self.names_of(name)));
+        Some(names.into_iter().filter(|name| self.is_own(bureau, acts_for, name)).cloned().collect())
     }
 
     /// All names of the party that has this name.

@@ -7,7 +7,7 @@ use muniment_core::question::VALUES_MAX;
 use muniment_io::UsageError;
 
 use super::{BureauNames, Spellings};
-use crate::{Bureaus, Ledger, Parties, Result};
+use crate::{Bureaus, Ledger, Parties, Result, Source};
 
 /// The warning for a question by name or ID in a ledger that an earlier release bootstrapped.
 pub(crate) const EARLIER_IMPORTS: &str = "rows that release 0.2.0 or earlier imported are not found if they had space around \
@@ -26,8 +26,8 @@ pub struct Names {
 /// Builds a question's value lists, with warnings about values that are left out.
 pub(crate) struct Lists<'a> {
     pub(crate) names: &'a Names,
-    /// A bureau that may ask only by the parties that it owns.
-    pub(crate) owner: Option<BureauNumber>,
+    /// A caller that may ask only by the parties that it owns.
+    pub(crate) owner: Option<&'a dyn Source>,
     /// Why some records of a typed name may be missing from the answer.
     pub(crate) warnings: Vec<String>,
 }
@@ -70,7 +70,7 @@ impl Lists<'_> {
                 .flat_map(|name| std::iter::once(name).chain(parties.names_of(name)))
                 .cloned();
             let (owned, mut others): (Vec<_>, Vec<_>) =
-                names.partition(|spelled| self.owner.is_some() && parties.owner(spelled) == self.owner);
+                names.partition(|spelled| self.owner.is_some_and(|owner| owner.owns(spelled, parties)));
             if owned.is_empty() {
                 all.push(others);
                 continue;
@@ -78,8 +78,10 @@ impl Lists<'_> {
 
             others.sort_unstable();
             others.dedup();
-            let warning =
-                format!("NOT SEARCHED, because your bureau does not own them: {}", others.join(", "));
+            let warning = match self.owner.and_then(Source::acts_for) {
+                Some(scope) => format!("NOT SEARCHED: {name} apart from {scope}, for which you act"),
+                None => format!("NOT SEARCHED, because your bureau does not own them: {}", others.join(", ")),
+            };
             self.warnings.extend((!others.is_empty()).then_some(warning));
             all.push(owned);
         }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use muniment_core::BureauNumber;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::{Question, Side};
 use muniment_io::UsageError;
@@ -10,7 +9,7 @@ use muniment_io::shell::quote;
 
 use super::names::{EARLIER_IMPORTS, Lists, Names};
 use super::{BureauNames, Spellings};
-use crate::{Ledger, Result};
+use crate::{Ledger, Result, Source};
 
 /// A search, as it was typed.
 pub struct Search<'a> {
@@ -28,7 +27,7 @@ pub struct Search<'a> {
     pub rest: Question,
 }
 
-/// A bureau may be permitted to ask only by the names that it owns, so a search has two plans.
+/// A bureau or a department may be permitted to ask only by the names that it owns, so a search has two plans.
 pub struct Plans {
     /// With every spelling.
     pub all: Plan,
@@ -68,18 +67,18 @@ impl Search<'_> {
         }
 
         let all = Plan::new(self, names, &listed, None)?;
-        let owned = Plan::new(self, names, &listed, ledger.client.bureau())?;
+        let owned = Plan::new(self, names, &listed, Some(&ledger))?;
         Ok(Plans { owned: (owned.whole != all.whole).then_some(owned), all })
     }
 }
 
 impl Plan {
-    /// With `owner`, it has only the providers and consumers that this bureau owns, wherever it owns any.
+    /// With `owner`, it has only the providers and consumers that this caller owns, wherever it owns any.
     fn new(
         search: &Search<'_>,
         names: &Names,
         listed: &[BTreeMap<String, BureauNames>; 2],
-        owner: Option<BureauNumber>,
+        owner: Option<&dyn Source>,
     ) -> Result<Self> {
         let mut lists = Lists { names, owner, warnings: Vec::new() };
         let whole = Question {

@@ -99,7 +99,8 @@ pub(super) async fn run(
     print(&found, arguments.output)?;
 
     let whose = whose_in_words(&selection, &found.bureaus);
-    console::note(format_args!("question: findings {whose}, accepted {}", period_in_words(&period)))?;
+    let scope = client.acts_for().map(|scope| format!(", in the scope {scope}")).unwrap_or_default();
+    console::note(format_args!("question: findings {whose}{scope}, accepted {}", period_in_words(&period)))?;
     found.summary().iter().try_for_each(console::note)?;
     console::note(format_args!("from {}", found.basis))?;
 

@@ -53,6 +53,10 @@ impl Licences {
                     ..of_kinds(&LICENCE_DECISIONS)
                 };
                 let mut answer = match options.ask(client, question.clone()).await {
+                    // A department can have recorded only its own licences.
+                    Err(Error::Read(error)) if error.is_not_permitted() && client.acts_for().is_some() => {
+                        break;
+                    }
                     // A bureau without the right may still have recorded the licence itself.
                     Err(Error::Read(error))
                         if error.is_not_permitted()

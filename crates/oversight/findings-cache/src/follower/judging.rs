@@ -57,7 +57,7 @@ impl Memory {
         let Self { rows, state, .. } = self;
         state.all_cases = None;
         let kept = Kept::new(scene, rows, state.end);
-        let mut evaluator = Box::pin(Evaluator::for_periods(&kept)).await?;
+        let mut evaluator = Box::pin(Evaluator::for_periods(&kept)).await?.by_whole_days();
         evaluator.fetch_targets(UnixMillis(0)).await?;
         state.cases = evaluator.awaiting_cases();
         // Otherwise each day with a closing would read the cases again.

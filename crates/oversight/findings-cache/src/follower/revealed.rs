@@ -8,13 +8,12 @@ use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, LeafIndex};
+use muniment_findings::grants::stated_terms;
 use muniment_findings::packed;
-use muniment_findings::read::sort_of_report;
+use muniment_findings::read::is_found_by_name;
 use muniment_reader::reads::{is_permitted, of_kinds, scan_until};
 use muniment_reader::{Error, Result, by_names};
-use muniment_state_machine::rules::LICENCE_DECISIONS;
 
-use super::rights::stated_terms;
 use super::rows::Shelf;
 use super::state::Memory;
 use super::{BATCH_BYTES, BATCH_RECORDS, Scene, length_of};
@@ -35,13 +34,9 @@ packed!(Gained { names, grants, has_new_rules });
 impl Gained {
     /// The questions for all but the records that cite a gained grant.
     fn questions(&self) -> Vec<Question> {
-        let is_found_by_name = |kind: &Kind| {
-            sort_of_report(kind.number()).is_some()
-                || LICENCE_DECISIONS.contains(kind)
-                || matches!(kind, Kind::LicenceUsed | Kind::SubjectsListed)
-        };
+        let is_by_name = |kind: Kind| is_found_by_name(kind) || kind == Kind::SubjectsListed;
         let submitted = Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted());
-        let other_kinds = Vec::from_iter(submitted.filter(|kind| !is_found_by_name(kind)));
+        let other_kinds = Vec::from_iter(submitted.filter(|kind| !is_by_name(*kind)));
 
         let mut questions = by_names(&self.names, &Question::default());
         questions.push(of_kinds(&other_kinds));

@@ -8,8 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::LeafIndex;
 use muniment_core::parties::Entry;
+use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{AuthorisationGranted, Record};
+use muniment_findings::grants::stated_terms;
 use muniment_findings::packed;
 use muniment_reader::licence_records::decided_licence;
 use muniment_reader::statement::Statement;
@@ -24,7 +25,7 @@ use crate::store::Present;
 #[derive(Default)]
 pub(super) struct Rights {
     pub(super) reads_all: bool,
-    /// The bureau's own names, and the entries of its party list.
+    /// The bureau's own names, and the entries of its party list. A department has only its own names, and the prefixes.
     pub(super) entries: BTreeSet<String>,
     /// A suspension changes who owned a name in the past.
     suspended: BTreeSet<u32>,
@@ -39,11 +40,15 @@ packed!(Rights { reads_all, entries, suspended, governed_by, first_end });
 impl Rights {
     pub(super) fn of(present: &Present, first_end: LeafIndex) -> Self {
         let today = &present.governed.owners.today;
-        let own_names = today.of(present.bureau).into_iter().flat_map(|ours| ours.own_names.clone());
+        let mut entries = BTreeSet::from_iter(today.owners.entries_of(present.bureau));
+        if let Some(acts_for) = &present.acts_for {
+            entries.retain(|entry| Entry(entry).prefix().is_some() || present.owns(entry));
+            entries.extend(acts_for.entries().iter().filter(|entry| present.owns(entry)).cloned());
+        }
 
         Self {
             reads_all: present.audience.reads_all,
-            entries: own_names.chain(today.list(present.bureau).into_keys()).collect(),
+            entries,
             suspended: today
                 .bureaus()
                 .filter(|bureau| bureau.is_suspended)
@@ -75,15 +80,6 @@ impl Name {
     }
 }
 
-/// The terms of a grant or an amendment.
-pub(super) fn stated_terms(record: &Record) -> Option<&AuthorisationGranted> {
-    match record.body.as_ref()? {
-        Body::AuthorisationGranted(terms) => Some(terms),
-        Body::AuthorisationAmended(amended) => amended.terms.as_ref(),
-        _ => None,
-    }
-}
-
 /// The names in a record that is no [`Statement`]. If the first has no owner, the submitter acts for it.
 fn names_in_object<'a>(found: &'a LedgerRecord, record: &'a Record) -> Vec<&'a String> {
     if let Some(terms) = stated_terms(record) {
@@ -102,7 +98,7 @@ fn names_in_object<'a>(found: &'a LedgerRecord, record: &'a Record) -> Vec<&'a S
 
 impl Scene<'_> {
     pub(super) fn owns(&self, name: &str) -> bool {
-        self.plain.owners.is_owner(self.bureau, name)
+        self.ledger.owns(name, &self.plain.owners.today)
     }
 }
 
@@ -193,7 +189,7 @@ impl Memory {
         let mut changed = Vec::new();
 
         for (text, old) in &self.names {
-            let is_ours = !present.audience.reads_all && today.owner(text) == Some(present.bureau);
+            let is_ours = !present.audience.reads_all && present.owns(text);
             let new = Name::today(text, today, is_ours);
             if new.first != old.first {
                 return Err(Error::Unusable(format!(

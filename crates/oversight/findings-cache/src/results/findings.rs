@@ -60,6 +60,7 @@ impl Item for Entry {
             finding.decision().is_some(),
             finding.is_changed(),
             finding.is_uncertain(),
+            finding.is_of_sibling,
         ];
         let line = shared_line(finding).map(|(.., name)| name);
 

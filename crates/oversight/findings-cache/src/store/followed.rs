@@ -7,13 +7,13 @@ use futures::stream::BoxStream;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use muniment_client::{LedgerRecord, ListOptions};
 use muniment_core::checkpoint::Checkpoint;
-use muniment_core::v1::Question;
-use muniment_core::{BureauNumber, Kind, LeafIndex, TreeSize, UnixMillis};
+use muniment_core::v1::{Period, Question};
+use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, TreeSize, UnixMillis};
 use muniment_findings::Audience;
 use muniment_io::UsageError;
 use muniment_reader::governance::Governed;
 use muniment_reader::reads::of_kinds;
-use muniment_reader::{Directory, Error, Ledger, Result, Source, governance};
+use muniment_reader::{Basis, Directory, Error, Ledger, Result, Source, governance};
 
 use crate::unanswered;
 
@@ -92,7 +92,9 @@ pub struct Present {
     pub(crate) identity: String,
     /// The caller's bureau.
     pub bureau: BureauNumber,
-    /// What that bureau may read.
+    /// The caller's scope, if it is a department.
+    pub acts_for: Option<ActsFor>,
+    /// What the caller may read.
     pub audience: Audience,
     /// The time just before the ledger was asked.
     pub now: UnixMillis,
@@ -115,7 +117,7 @@ impl Present {
             exchanges: vec!["-".to_owned()],
             ..of_kinds(&[Kind::Corrected])
         };
-        let end = match ledger.scan(probe, &mut |_| Ok(())).await {
+        let end = match Box::pin(proven_size(ledger, probe)).await {
             Ok(basis) => basis.end.filter(|_| !ledger.may_be_stale()),
             Err(error) if error.is_not_found() => return Ok(None),
             Err(error) if error.is_not_permitted() => {
@@ -131,9 +133,31 @@ impl Present {
 
         let governed = governance::proven(ledger, &roster, Some(end)).await?;
         let release = env!("CARGO_PKG_VERSION");
-        let identity =
-            format!("bureau {bureau} of ledger {}, release {release}, format {FORMAT}", ledger.ledger_id());
-        let audience = Audience::of(Some(bureau), &governed.bureaus);
-        Ok(Some(Self { identity, bureau, audience, now, end, governed }))
+        let acts_for = ledger.acts_for().cloned();
+        let scope = acts_for.as_ref().map(|scope| format!(", acting for {scope}")).unwrap_or_default();
+        let identity = format!(
+            "bureau {bureau} of ledger {}{scope}, release {release}, format {FORMAT}",
+            ledger.ledger_id()
+        );
+
+        let audience = Audience::of(ledger, &governed.bureaus);
+        Ok(Some(Self { identity, bureau, acts_for, audience, now, end, governed }))
     }
+
+    /// Whether the caller acts and reads under a name.
+    #[must_use]
+    pub fn owns(&self, name: &str) -> bool {
+        self.governed.owners.today.is_own(self.bureau, self.acts_for.as_ref(), name)
+    }
+}
+
+/// The basis of a probe's answer. No quorum signs a department's, so a second question without matches gives the size.
+async fn proven_size(ledger: &dyn Followed, probe: Question) -> Result<Basis> {
+    let basis = ledger.scan(probe, &mut |_| Ok(())).await?;
+    if ledger.acts_for().is_none() {
+        return Ok(basis);
+    }
+
+    let in_1970 = Question { accepted: Some(Period { from_ms: 0, to_ms: 1 }), ..Question::default() };
+    ledger.scan(in_1970, &mut |_| Ok(())).await
 }

@@ -122,7 +122,7 @@ async fn own_records_since(ledger: &dyn Followed, present: &Present, first: Leaf
 
     let mut count = 0;
     let mut add = |found: &LedgerRecord| {
-        count += u64::from(found.leaf >= first);
+        count += u64::from(found.leaf >= first && !found.is_withheld());
         Ok(())
     };
     scan_until(ledger, question, Some(present.end), &mut add).await?;

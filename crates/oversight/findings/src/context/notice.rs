@@ -100,8 +100,9 @@ impl Judge<'_> {
                 let may_be_passed_on = !flags.has(Flag::A01) && !flags.has(Flag::A07);
                 let has_lost_name = finding.bureau.is_some() && finding.bureau != owner;
                 let is_withheld = matches!(self.cited(&used.version.record), Cited::Withheld);
+                let may_be_siblings = self.context.department.is_some();
                 Some(Finding {
-                    is_state_uncertain: is_withheld && (has_lost_name || may_be_passed_on),
+                    is_state_uncertain: is_withheld && (has_lost_name || may_be_passed_on || may_be_siblings),
                     ..finding
                 })
             }

@@ -1,7 +1,5 @@
 //! Who is a party to a record. A finding concerns only a bureau that can read it, and so can answer it.
 
-use std::collections::BTreeSet;
-
 use muniment_client::LedgerRecord;
 use muniment_core::BureauNumber;
 use muniment_core::terms::cited;
@@ -77,14 +75,6 @@ impl Context {
     pub(crate) fn stated_provider(&self, found: &LedgerRecord) -> Option<u32> {
         let stated = Statement::of(found.record.as_ref()?)?;
         self.owners.today.owner(stated.parties[PROVIDER]).map(|owner| owner.0)
-    }
-
-    /// The bureaus that own a record's stated parties.
-    pub(crate) fn party_owners(&self, found: &LedgerRecord) -> BTreeSet<BureauNumber> {
-        let stated = found.record.as_ref().and_then(Statement::of);
-        let names = stated.into_iter().flat_map(|stated| stated.parties);
-
-        names.filter_map(|name| self.owners.today.owner(name)).collect()
     }
 
     /// Whether a supervisor submitted a record or its grant, or answers for a name in them. Corrections do not

@@ -119,6 +119,7 @@ impl Claims {
                 continue;
             };
 
+            claim.is_state_uncertain = exchange.may_be_siblings;
             follow_up.answer(claim, &self.origin(claim, report));
             claim.mark_case(&report.cases);
         }

@@ -83,6 +83,10 @@ pub struct Exchange {
     /// For a single report, whether the other half may be a withheld record whose parties were corrected.
     #[prost(bool, tag = "8")]
     pub(crate) may_be_corrected: bool,
+    /// Whether the caller is a department, and the other half may be a withheld report that names a sibling. Its
+    /// bureau would then see that the reports differ.
+    #[prost(bool, tag = "10")]
+    pub(crate) may_be_siblings: bool,
     /// The findings of its own reports, once [`super::Claims`] has collected them.
     #[prost(message, repeated, tag = "7")]
     pub findings: Vec<Finding>,

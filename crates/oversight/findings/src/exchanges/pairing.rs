@@ -17,7 +17,8 @@ mod by_id;
 mod calendar;
 mod single;
 
-use std::collections::HashMap;
+use std::cell::RefCell;
+use std::collections::{BTreeSet, HashMap};
 use std::hash::{BuildHasher as _, RandomState};
 
 use muniment_client::LedgerRecord;
@@ -28,6 +29,7 @@ use self::by_id::ById;
 pub use self::by_id::is_near;
 pub(super) use self::by_id::{GROUP_MAX, may_pair};
 use self::calendar::{Calendar, Place};
+use self::single::OtherHalf;
 pub(crate) use self::single::Viewpoint;
 pub use self::single::{Reporters, Surroundings, Withheld};
 use super::days::DaySet;
@@ -39,7 +41,7 @@ use super::report::Report;
 pub(crate) struct Pairing {
     reports: Spool<Place, Report>,
     hasher: RandomState,
-    surroundings: Surroundings,
+    pub(crate) surroundings: Surroundings,
 }
 
 /// A report in the window of a day.
@@ -90,26 +92,46 @@ impl Pairing {
         wanted
     }
 
+    /// The other halves that single reports lack, where it matters whether a withheld record fits.
+    pub(crate) fn doubtful_halves(&mut self, viewpoint: &Viewpoint<'_>) -> Result<BTreeSet<OtherHalf>> {
+        let halves = RefCell::new(BTreeSet::new());
+        let note = |report: &Report| {
+            if viewpoint.may_miss_half_of(report) {
+                halves.borrow_mut().insert(OtherHalf::of(report));
+            }
+        };
+
+        self.pair_by_id(viewpoint, note, |_| Ok(()))?;
+        Ok(halves.into_inner())
+    }
+
     /// Visits every exchange and every third party's report once, in no particular order.
     pub(crate) fn finish(
-        self,
+        mut self,
         viewpoint: &Viewpoint<'_>,
         mut visit: impl FnMut(Exchange) -> Result<()>,
     ) -> Result<()> {
         let mut other_ids = OtherIds::new();
-        self.pair_by_id(viewpoint, |exchange| other_ids.offer(exchange)?.map_or(Ok(()), &mut visit))?;
+        self.pair_by_id(viewpoint, |_| {}, |exchange| other_ids.offer(exchange)?.map_or(Ok(()), &mut visit))?;
+
+        // That frees the memory of all reports.
+        drop(self);
         other_ids.finish(visit)
     }
 
     fn pair_by_id(
-        self,
+        &mut self,
         viewpoint: &Viewpoint<'_>,
+        note_single: impl Fn(&Report),
         mut visit: impl FnMut(Exchange) -> Result<()>,
     ) -> Result<()> {
-        let Self { mut reports, hasher, surroundings } = self;
-        let single = |report| surroundings.single(report, viewpoint);
+        let Self { reports, hasher, surroundings } = self;
+        let single = |report: Report| {
+            note_single(&report);
+            surroundings.single(report, viewpoint)
+        };
 
-        let calendars = Calendar::of_each_id(&mut reports).filter(Calendar::has_several_days);
+        let calendars = Calendar::of_each_id(reports).filter(Calendar::has_several_days);
         let calendars: HashMap<_, _> = calendars.map(|calendar| (calendar.id, calendar)).collect();
 
         // Nearly all IDs are used on one day. The reports of the others are copied to each day that sees them.
@@ -123,7 +145,7 @@ impl Pairing {
                 return of_one_day.push(report).into_iter().try_for_each(&mut visit);
             };
 
-            let place = Place::of(&report, &hasher);
+            let place = Place::of(&report, hasher);
             for day in calendar.days_that_see(&place) {
                 by_day.push((calendar.id, day, place), &Seen { day, report: report.clone() })?;
             }

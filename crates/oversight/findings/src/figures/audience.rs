@@ -1,8 +1,7 @@
 //! Whom figures are for. Totals say whose findings they count, as seen by that bureau.
 
-use muniment_core::BureauNumber;
 use muniment_core::v1::Role;
-use muniment_reader::Bureaus;
+use muniment_reader::{Bureaus, Source};
 use serde::Serialize;
 
 use super::states::Subject;
@@ -31,20 +30,22 @@ impl Whose {
 }
 
 impl Audience {
-    /// The audience of a caller, by its roles.
-    pub fn of(caller: Option<BureauNumber>, bureaus: &Bureaus) -> Self {
-        let bureau = caller.map(|caller| caller.0);
+    /// The audience of a source's caller, by its roles.
+    pub fn of(source: &dyn Source, bureaus: &Bureaus) -> Self {
+        let bureau = source.caller().map(|caller| caller.0);
         let known = bureau.and_then(|number| bureaus.0.get(&number));
         let mut roles = known.into_iter().flat_map(|known| &known.state.roles);
 
         let overseeing = [Role::Supervisor as i64, Role::Auditor as i64];
-        Self { bureau, reads_all: roles.any(|role| overseeing.contains(&i64::from(*role))) }
+        let is_overseer = roles.any(|role| overseeing.contains(&i64::from(*role)));
+        Self { bureau, reads_all: is_overseer && source.acts_for().is_none() }
     }
 
     pub(crate) fn whose(self, subject: &Subject) -> Whose {
         match self.bureau {
-            Some(us) if subject.bureau == Some(us) => Whose::ByUs,
+            // A sibling's use of a department's data has its bureau on both sides.
             Some(us) if subject.is_about_use && subject.other == Some(us) => Whose::OfOurData,
+            Some(us) if subject.bureau == Some(us) => Whose::ByUs,
             _ => Whose::Others,
         }
     }
@@ -61,6 +62,6 @@ impl Audience {
 
 impl Evaluator<'_> {
     pub(crate) fn audience(&self) -> Audience {
-        Audience::of(self.source.caller(), &self.bureaus)
+        Audience::of(self.source, &self.bureaus)
     }
 }

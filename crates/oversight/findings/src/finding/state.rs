@@ -174,7 +174,8 @@ impl Finding {
         // A bureau can dispute the change, and leave its acceptance standing.
         let has_replied = self.reply.as_ref().is_some_and(|reply| reply.leaf > since);
         let is_disputed = decision.ruling() == Ruling::Accepted && has_replied;
-        (!is_disputed).then_some(decision.decider)
+        let is_for_sibling = self.is_of_sibling && Some(decision.decider) == self.bureau;
+        (!is_disputed && !is_for_sibling).then_some(decision.decider)
     }
 
     /// Whether another bureau now claims it with other values than those that were established.

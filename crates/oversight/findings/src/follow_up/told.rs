@@ -53,7 +53,7 @@ impl FollowUp {
         let Some(stub) = self.withheld_closings.get(&closing) else { return };
         let Some(ruling) = Ruling::of_outcome(said.outcome) else { return };
         // The accused can read its cases, and takes nobody's word for them.
-        if self.caller == Some(said.bureau) {
+        if self.reads_cases_of(said.bureau) {
             return;
         }
 

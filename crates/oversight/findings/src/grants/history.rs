@@ -7,7 +7,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
-use muniment_reader::Parties;
+use muniment_reader::{Parties, Source};
 use muniment_state_machine::rules::Grant;
 use muniment_state_machine::state::entities::Authorisation;
 
@@ -136,6 +136,16 @@ impl History {
     /// an amendment names may not read the grant.
     pub(crate) fn is_party(&self, bureau: u32, parties: &Parties) -> bool {
         self.parties(parties).contains(&Some(BureauNumber(bureau)))
+    }
+
+    /// Whether a caller may lack some of its changes.
+    pub(crate) fn is_foreign_to(&self, source: &dyn Source, parties: &Parties) -> bool {
+        let Authorisation { grantor, grantee, versions, .. } = &self.first;
+        let is_named =
+            || [grantor, grantee, &versions[0].processor].iter().any(|name| source.owns(name, parties));
+
+        let is_siblings = source.acts_for().is_some() && !is_named();
+        is_siblings || source.caller().is_some_and(|caller| !self.is_party(caller.0, parties))
     }
 
     pub(super) fn parties(&self, parties: &Parties) -> [Option<BureauNumber>; 3] {

@@ -5,7 +5,7 @@ use muniment_core::terms::cited;
 use muniment_core::{Kind, LeafIndex, UnixMillis};
 use muniment_reader::grant::{GrantFacts, PresentGrant};
 use muniment_reader::reads::{of_kinds, scan_until};
-use muniment_reader::{Error, Ledger, Result, Source as _, Spool, Spooled};
+use muniment_reader::{Error, Ledger, Result, Spool, Spooled};
 use muniment_state_machine::state::entities::Authorisation;
 
 use super::applicants::Applicants;
@@ -30,9 +30,7 @@ pub async fn each_grant<E: From<Error>>(
     let mut listing = Listing::new(from, limit);
     scan_until(&ledger, of_kinds(&DECISIONS), evaluator.basis.end, &mut |found| listing.add(found)).await?;
 
-    let is_foreign = |history: &History| {
-        ledger.caller().is_some_and(|caller| !history.is_party(caller.0, &evaluator.context.owners.today))
-    };
+    let is_foreign = |history: &History| history.is_foreign_to(&ledger, &evaluator.context.owners.today);
 
     let mut facts = GrantFacts::default();
     listing.each::<Error>(is_foreign, |_, _, known| {

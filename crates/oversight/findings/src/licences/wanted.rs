@@ -52,8 +52,11 @@ impl WantedLicences {
         end: Option<LeafIndex>,
     ) -> Result<Licences> {
         let mut licences = Licences::default();
-        for wanted in self.by_owner.values() {
-            read_decisions(source, parties, wanted, end, &mut licences).await?;
+        for wanted in self.by_owner.into_values() {
+            // A department may ask for its own names, but not together with a sibling's.
+            let (own, others) = wanted.into_iter().partition(|key| source.owns(&key.issuer, parties));
+            read_decisions(source, parties, &own, end, &mut licences).await?;
+            read_decisions(source, parties, &others, end, &mut licences).await?;
         }
         mark_confidential(source, parties, &mut licences).await?;
 

@@ -199,6 +199,7 @@ impl<'a> Collected<'a> {
 
         pairing.finish(viewpoint, |mut exchange| {
             claims.judge(&mut exchange, &context.follow_up, due_by);
+            exchange.findings.iter_mut().for_each(|finding| context.mark_sibling(finding));
             sink.paired(&exchange);
 
             for finding in within(period, &exchange.findings) {

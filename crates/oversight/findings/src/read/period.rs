@@ -1,7 +1,7 @@
 //! Reads a period's records, and the days around it on which their judging depends. Each day is read once.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
+use std::ops::{ControlFlow, Range};
 
 use muniment_client::LedgerRecord;
 use muniment_core::v1::{Period, Question};
@@ -11,9 +11,9 @@ use muniment_reader::statement::Statement;
 use muniment_reader::{DAY_MS, Result, Source};
 
 use super::collected::{Collected, Counted, REPORTS, Sink, Split, sort_of_report};
-use super::{Deferred, Evaluator};
+use super::{Deferred, Evaluator, Plan};
 use crate::context::Context;
-use crate::exchanges::{DaySet, Days, SPAN_DAYS_MAX, Surroundings, Totals, Viewpoint, Withheld};
+use crate::exchanges::{DaySet, Days, Pairing, SPAN_DAYS_MAX, Surroundings, Totals, Viewpoint, Withheld};
 use crate::figures::Figures;
 
 /// A correction of one of these can give the use of a licence a finding that it had no flag for.
@@ -101,13 +101,49 @@ impl<'a> Evaluator<'a> {
         for (source, withheld) in collected.pairing.withheld() {
             self.follow_spans(*source, withheld, &scanned).await?;
         }
+        if let Plan::ByName(_) = self.plan().await? {
+            Box::pin(self.find_withheld_halves(&mut collected.pairing)).await?;
+        }
         self.basis.records += collected.records;
         self.basis.withheld += collected.withheld;
 
-        let Context { owners, corrections, .. } = &self.context;
-        let owns = |name: &str| self.source.caller().is_some_and(|caller| owners.is_owner(caller, name));
-        let viewpoint = Viewpoint { now: self.now, owns: &owns, corrected_at: &corrections.last_withheld };
-        collected.finish(&viewpoint, &self.context, due_by)
+        self.with_viewpoint(|viewpoint| collected.finish(viewpoint, &self.context, due_by))
+    }
+
+    fn with_viewpoint<T>(&self, work: impl FnOnce(&Viewpoint<'_>) -> T) -> T {
+        let Context { owners, corrections, department, .. } = &self.context;
+        let department_of = department.as_ref().map(|own| own.bureau.0);
+        let owns = |name: &str| self.source.owns(name, &owners.today);
+        work(&Viewpoint {
+            now: self.now,
+            owns: &owns,
+            corrected_at: &corrections.last_withheld,
+            department_of,
+        })
+    }
+
+    /// A read by name sees no stubs of others. Where one could change a single report's status, this looks for the first.
+    async fn find_withheld_halves(&self, pairing: &mut Pairing) -> Result<()> {
+        for half in self.with_viewpoint(|viewpoint| pairing.doubtful_halves(viewpoint))? {
+            if pairing.surroundings.may_have(&half) {
+                continue;
+            }
+
+            let question = Question {
+                kinds: vec![half.kind.into()],
+                submitters: half.submitters.clone(),
+                ..on_days(half.window, &[])
+            };
+            let mut look = |found: &LedgerRecord| {
+                if !found.is_withheld() || self.basis.end.is_some_and(|end| found.leaf >= end) {
+                    return Ok(ControlFlow::Continue(()));
+                }
+                pairing.surroundings.add_withheld_within(found, half.window);
+                Ok(ControlFlow::Break(()))
+            };
+            self.source.scan_while(question, &mut look).await?;
+        }
+        Ok(())
     }
 
     /// Adds the records that report no exchange: all of the `wanted` kinds, and the flagged ones of the others.
@@ -152,8 +188,9 @@ impl<'a> Evaluator<'a> {
     }
 
     async fn add_matches(&mut self, question: Question, progress: &mut Progress<'_>) -> Result<()> {
+        let plan = self.plan().await?;
         let mut add = |found: &LedgerRecord| progress.add(found, &mut self.context);
-        scan_until(self.source, question, self.basis.end, &mut add).await.map(drop)
+        Box::pin(plan.scan(self.source, question, self.basis.end, &mut add)).await
     }
 
     /// Adds the reports and uses among some leaves, which a correction or a case may have brought into the period.
@@ -189,7 +226,8 @@ impl<'a> Evaluator<'a> {
     }
 
     /// Adds the first reports of the retries among some leaves. A corrected time of a retry moves that report.
-    async fn with_first_reports(&self, mut leaves: BTreeSet<LeafIndex>) -> Result<BTreeSet<LeafIndex>> {
+    async fn with_first_reports(&mut self, mut leaves: BTreeSet<LeafIndex>) -> Result<BTreeSet<LeafIndex>> {
+        let plan = self.plan().await?;
         let corrections = &self.context.corrections;
         let among = corrections.reports().filter(|report| leaves.contains(&report.leaf));
         let stated_days: BTreeSet<_> =
@@ -203,7 +241,7 @@ impl<'a> Evaluator<'a> {
                 }
                 Ok(())
             };
-            scan_until(self.source, question, self.basis.end, &mut add).await?;
+            plan.scan(self.source, question, self.basis.end, &mut add).await?;
         }
         Ok(leaves)
     }

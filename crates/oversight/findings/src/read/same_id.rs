@@ -109,9 +109,9 @@ impl Evaluator<'_> {
         let parties = &self.context.owners.today;
         let [provider, consumer] = statement.parties.map(str::to_owned);
 
-        if parties.owner(&provider) == Some(caller) {
+        if self.source.owns(&provider, parties) {
             vec![Scope::Provider(parties.names_of(&provider).to_vec())]
-        } else if parties.owner(&consumer) == Some(caller) {
+        } else if self.source.owns(&consumer, parties) {
             vec![Scope::Consumer(parties.names_of(&consumer).to_vec())]
         } else {
             statement.cited.map(Scope::Grant).into_iter().chain([Scope::Submitter(caller.0)]).collect()

@@ -218,7 +218,7 @@ pub struct Effectiveness {
 impl Effectiveness {
     /// Reads both periods. A certificate counts as shared from `terminals` terminals.
     pub async fn read(source: &dyn Source, periods: [Range<UnixMillis>; 2], terminals: u16) -> Result<Self> {
-        let mut evaluator = Evaluator::for_periods(source).await?;
+        let mut evaluator = Evaluator::for_periods(source).await?.by_whole_days();
         let kinds: Vec<Kind> = Kind::TABLE.iter().map(|row| row.kind).collect();
         let mut tallies = [Tally::default(), Tally::default()];
         for (tally, period) in tallies.iter_mut().zip(&periods) {

@@ -10,6 +10,7 @@ use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::Question;
 use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_findings::Evaluator;
+use muniment_findings::reports::{Inbox, Selection};
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse};
 use muniment_reader::{Basis, Directory, Source, Visit, VisitWhile};
 use serde_json::json;
@@ -144,4 +145,44 @@ fn a_later_processor_reads_by_the_grant_and_allows_for_a_withheld_span() {
         model.add(BOZHOU, &with(access("consumer", "b", THEN, json!({})), span));
         assert_eq!(missing(&model, WUHU), expected);
     }
+}
+
+#[test]
+fn a_departments_inbox_costs_what_its_own_records_cost() {
+    const EXCHANGES: u64 = 40;
+
+    let (mut model, _) = granted(json!({}));
+    let names = Vec::from_iter((10..60).map(|number| format!("org:hefei-{number}")));
+    model.adopt(&party_list(NOW, HEFEI, 2, &Vec::from_iter(names.iter().map(String::as_str))));
+    model.add(BOZHOU, &published(NOW, "dataset:births", CLINIC));
+
+    for name in &names {
+        let terms = terms(json!({"grantor": CLINIC, "grantee": name, "data_sets": ["dataset:births"]}));
+        let grant = model.add(BOZHOU, &record("authorisation_granted", NOW, terms));
+        let used =
+            with(cites(grant), json!({"provider": CLINIC, "consumer": name, "data_set": "dataset:births"}));
+
+        // Hefei omits each department's first half.
+        for number in 0..EXCHANGES {
+            let id = format!("{grant}-{number}");
+            model.add(BOZHOU, &access("provider", &id, NOW, used.clone()));
+            if number > 0 {
+                model.add(HEFEI, &access("consumer", &id, NOW, used.clone()));
+            }
+        }
+    }
+
+    let read = |scope: &[&str]| {
+        let source = Counting { inner: model.acting_for(HEFEI, scope), visited: AtomicUsize::new(0) };
+        let own = |_: &_| Ok(Selection { inbox_of: Some(BureauNumber(HEFEI)), ..Selection::default() });
+        let inbox = block_on(Inbox::read(&source, &(UnixMillis(NOW)..UnixMillis(u64::MAX)), own)).unwrap();
+
+        (json!(inbox.findings.list()).as_array().unwrap().len(), source.visited.load(Ordering::Relaxed))
+    };
+    let (of_bureau, bureau_reads) = read(&[]);
+    let (of_department, department_reads) = read(&[&names[7]]);
+
+    assert_eq!((of_bureau, of_department), (50, 1));
+    // A report comes once by its name and once by its grant, which makes two fiftieths. The rest is mostly grants.
+    assert!(department_reads * 50 < bureau_reads * 3, "{department_reads} of {bureau_reads}");
 }

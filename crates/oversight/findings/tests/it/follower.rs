@@ -1,6 +1,7 @@
 //! A store must give what a direct read gives, after every step of a history.
 
 mod causes;
+mod departments;
 pub(crate) mod everyday;
 mod faults;
 mod following;
@@ -52,32 +53,42 @@ pub(crate) fn with_rival(seed: u64) -> Model {
     model
 }
 
-/// Submits a history's records again, a few at a time, and then lets the deadlines pass.
-fn check(seed: u64) {
-    let history = match seed % 4 {
+fn history(seed: u64) -> Model {
+    match seed % 4 {
         0 => histories::played(seed),
         1 => with_rival(seed),
         _ => everyday::played(seed),
-    };
-    let mut random = Random(!seed);
+    }
+}
 
-    let mut model = Model::under(history.rules, NOW);
-    model.later = 0;
+fn check(seed: u64) {
+    let mut random = Random(!seed);
     let mut followers = [AUDITOR, random.pick(&[HEFEI, HEFEI, BOZHOU, BOZHOU, WUHU])]
         .map(|bureau| Following::in_memory(bureau, None));
 
+    replay(seed, &history(seed), &mut followers, random);
+}
+
+/// Submits a history's records again, a few at a time, and then lets the deadlines pass.
+fn replay(seed: u64, history: &Model, followers: &mut [Following], mut random: Random) {
+    let mut model = Model::under(history.rules, NOW);
+    model.later = 0;
+
     let mut step = |model: &Model, random: &mut Random| {
-        for following in &mut followers {
+        for following in &mut *followers {
             if let Some(difference) = following.difference_after_round(model, random) {
                 let records = model.records.iter().flatten().map(|found| {
                     let is_withheld =
-                        block_on(model.caller(following.bureau).get(found.leaf)).unwrap().is_withheld();
+                        block_on(model.acting_for(following.bureau, &following.scope).get(found.leaf))
+                            .unwrap()
+                            .is_withheld();
                     following::in_words(found, is_withheld)
                 });
                 panic!(
-                    "{}\nseed {seed}, bureau {}: {difference}",
+                    "{}\nseed {seed}, bureau {} {:?}: {difference}",
                     Vec::from_iter(records).join("\n"),
-                    following.bureau
+                    following.bureau,
+                    following.scope
                 );
             }
         }

@@ -7,6 +7,7 @@ mod both_sides;
 mod cases;
 mod closings;
 mod corrections;
+mod departments;
 mod direct_reads;
 mod follower;
 mod forgotten;

@@ -8,7 +8,7 @@ use futures::executor::block_on;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{FutureExt as _, stream};
-use muniment_client::LedgerRecord;
+use muniment_client::{LedgerRecord, Refusal};
 use muniment_core::contact::Contact;
 use muniment_core::cosignature::CosigningKey;
 use muniment_core::follow_up::ToldClosing;
@@ -18,12 +18,13 @@ use muniment_core::leaf::Content;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Question, Record};
 use muniment_core::{
-    ActsFor, Blind, BureauNumber, Flag, Hash, Kind, LeafIndex, NodeId, RulesVersion, Stub, Suite, UnixMillis,
-    Verdict, record,
+    ActsFor, Blind, BureauNumber, Flag, Hash, Kind, LeafIndex, NodeId, Reason, RulesVersion, Stub, Suite,
+    UnixMillis, Verdict, record,
 };
 use muniment_findings::Evaluator;
 use muniment_findings::reports::{Findings, Listed, Reconciliation, Selection};
 use muniment_findings_cache::Followed;
+use muniment_proto::error_report::ErrorReport;
 use muniment_proto::v1::check_access_request::Access;
 use muniment_proto::v1::{CheckAccessRequest, CheckAccessResponse, LicenceStatus, ResponseHeader};
 use muniment_reader::licence_records::decided_licence;
@@ -31,7 +32,9 @@ use muniment_reader::{Basis, Directory, Source, Visit, VisitWhile};
 use muniment_state_machine::judge::Original;
 use muniment_state_machine::replay::{Deviation, Replay, Submitted};
 use muniment_state_machine::state::StateView;
-use muniment_state_machine::{Leaves, LicenceCorrections, check_access, may_read_among, told_closing};
+use muniment_state_machine::{
+    Department, Leaves, LicenceCorrections, check_access, may_read_among, told_closing,
+};
 use prost::Message as _;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor};
 use serde_json::{Value, json};
@@ -130,7 +133,14 @@ impl Model {
     }
 
     pub(crate) fn caller(&self, bureau: u32) -> Caller<'_> {
-        Caller { model: self, state: self.replay.view(), bureau: BureauNumber(bureau) }
+        self.acting_for(bureau, &[])
+    }
+
+    /// A department of a bureau, or all of it if the scope is empty.
+    pub(crate) fn acting_for(&self, bureau: u32, scope: &[&str]) -> Caller<'_> {
+        let acts_for = (!scope.is_empty()).then(|| ActsFor::new(scope.iter().copied()).unwrap());
+        let department = acts_for.map(|acts_for| Department { bureau: BureauNumber(bureau), acts_for });
+        Caller { model: self, state: self.replay.view(), bureau: BureauNumber(bureau), department }
     }
 }
 
@@ -227,11 +237,12 @@ impl Model {
     }
 }
 
-/// The ledger as one bureau may read it.
+/// The ledger as one bureau, or one of its departments, may read it.
 pub(crate) struct Caller<'a> {
     model: &'a Model,
     pub(crate) state: StateView,
     bureau: BureauNumber,
+    department: Option<Department>,
 }
 
 impl Caller<'_> {
@@ -255,14 +266,24 @@ impl Caller<'_> {
         self.state.read(|state| corrections.cleared(state, &decisions, used)).unwrap()
     }
 
+    fn may_read(&self, found: &LedgerRecord) -> bool {
+        let record = found.record.as_ref().unwrap();
+        let may_read =
+            self.state.read(|state| match may_read_among(self, record, found.leaf, self.bureau, state) {
+                Ok(true) if let Some(own) = &self.department => own.may_read(self, record, found.leaf, state),
+                of_bureau => of_bureau,
+            });
+        may_read == Ok(Ok(true))
+    }
+
     fn shown(&self, found: &LedgerRecord) -> LedgerRecord {
-        if self.state.read(|state| {
-            may_read_among(self, found.record.as_ref().unwrap(), found.leaf, self.bureau, state)
-        }) == Ok(Ok(true))
-        {
-            return found.clone();
-        }
-        withheld(found)
+        if self.may_read(found) { found.clone() } else { withheld(found) }
+    }
+
+    /// Whether a question lies outside the scope of a department.
+    fn is_out_of_scope(&self, question: &Question) -> bool {
+        let Some(own) = self.department.as_ref().filter(|_| !question.is_by_days()) else { return false };
+        self.state.read(|state| own.may_ask(question, state)).unwrap().is_none()
     }
 }
 
@@ -296,8 +317,16 @@ impl Source for Caller<'_> {
     ) -> BoxFuture<'a, muniment_reader::Result<Basis>> {
         self.model.questions.fetch_add(1, Ordering::Relaxed);
 
-        let mut matches =
-            self.model.records.iter().flatten().filter(|it| question.matches(&it.stub, it.record.as_ref()));
+        let is_filtered = self.is_out_of_scope(&question);
+        if is_filtered && !question.is_lookup_by(self.bureau) {
+            let report = ErrorReport::new(Reason::NotPermitted, format!("out of scope: {question:?}"));
+            let refusal = Refusal { call: "Query", endpoint: String::new(), report };
+            return std::future::ready(Err(muniment_client::Error::Refused(refusal.into()).into())).boxed();
+        }
+
+        let mut matches = self.model.records.iter().flatten().filter(|found| {
+            question.matches(&found.stub, found.record.as_ref()) && (!is_filtered || self.may_read(found))
+        });
         let basis = Basis {
             complete: true,
             end: Some(LeafIndex(self.model.records.len() as u64)),
@@ -337,6 +366,10 @@ impl Source for Caller<'_> {
         let record =
             Record { occurred_at: request.occurred_at, body: Some(body.clone()), ..Record::default() };
 
+        if self.department.as_ref().is_some_and(|own| !own.is_named_in(&record, self.state.names())) {
+            return std::future::ready(Ok(None)).boxed();
+        }
+
         let judged = self.state.read(|state| check_access(state, &record, &body, self.bureau, self.now()));
         let verdict = judged.unwrap().unwrap().verdict;
         // The licence of a flagged use is known, and it does not matter why it is not valid.
@@ -358,7 +391,12 @@ impl Source for Caller<'_> {
         closing: LeafIndex,
     ) -> BoxFuture<'_, muniment_reader::Result<Option<ToldClosing>>> {
         let told = self.state.read(|state| told_closing(self, closing, self.bureau, state)).unwrap();
-        std::future::ready(Ok(told.unwrap_or_default())).boxed()
+        let mut told = told.unwrap_or_default();
+
+        for leaves in told.iter_mut().flat_map(|told| [&mut told.leaves, &mut told.corrections]) {
+            leaves.retain(|leaf| self.at(*leaf).is_some_and(|found| self.may_read(found)));
+        }
+        std::future::ready(Ok(told.filter(|told| !told.leaves.is_empty()))).boxed()
     }
 
     fn directory(&self) -> BoxFuture<'_, muniment_reader::Result<Directory>> {
@@ -370,7 +408,7 @@ impl Source for Caller<'_> {
     }
 
     fn acts_for(&self) -> Option<&ActsFor> {
-        None
+        self.department.as_ref().map(|own| &own.acts_for)
     }
 
     fn now(&self) -> UnixMillis {

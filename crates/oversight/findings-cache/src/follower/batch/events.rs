@@ -7,7 +7,7 @@ use muniment_core::terms::cited;
 use muniment_core::v1::AuthorisationGranted;
 use muniment_core::{Kind, LeafIndex};
 use muniment_findings::follow_up::Reply;
-use muniment_findings::grants::DECISIONS;
+use muniment_findings::grants::{DECISIONS, stated_terms};
 use muniment_findings::packed;
 use muniment_reader::licence_records::decided_licence;
 use muniment_reader::{DAY_MS, Result};
@@ -16,7 +16,6 @@ use muniment_state_machine::rules::LICENCE_DECISIONS;
 use super::Batch;
 use super::named::named_by;
 use crate::follower::reach::{Since, Topic};
-use crate::follower::rights::stated_terms;
 use crate::follower::rows::Shelf;
 use crate::follower::schedule::Cause;
 

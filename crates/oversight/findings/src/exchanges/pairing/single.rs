@@ -19,9 +19,21 @@ pub(crate) struct Viewpoint<'a> {
     pub(crate) owns: &'a dyn Fn(&str) -> bool,
     /// When the ledger accepted each bureau's last correction that is withheld from the caller.
     pub(crate) corrected_at: &'a BTreeMap<u32, UnixMillis>,
+    /// The caller's bureau, if the caller is only a department of it.
+    pub(crate) department_of: Option<u32>,
 }
 
 impl Viewpoint<'_> {
+    /// Whether a withheld record could be a report's other half, now or after a correction.
+    pub(super) fn may_miss_half_of(&self, report: &Report) -> bool {
+        !self.sees_all(report) || self.may_lack_correction(report) || self.is_owed_by_own_bureau(report)
+    }
+
+    /// The bureau of a department may have reported the other half under a sibling's name.
+    fn is_owed_by_own_bureau(&self, report: &Report) -> bool {
+        self.department_of.is_some_and(|bureau| report.other().accused() == Some(bureau))
+    }
+
     /// Whether the caller can read every record that states a report's parties.
     fn sees_all(&self, report: &Report) -> bool {
         report.parties.iter().any(|party| (self.owns)(&party.name))
@@ -32,6 +44,32 @@ impl Viewpoint<'_> {
         let earliest = UnixMillis(report.from_ms.saturating_sub(margin_ms(report.is_delivery)));
         let corrected_at = report.other().owner.and_then(|owner| self.corrected_at.get(&owner));
         corrected_at.is_some_and(|at| *at >= earliest)
+    }
+}
+
+/// What the stub of a report's other half would show.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct OtherHalf {
+    pub(crate) kind: u8,
+    /// Empty if any bureau may have submitted it.
+    pub(crate) submitters: Vec<u32>,
+    pub(crate) window: Days,
+}
+
+impl OtherHalf {
+    pub(super) fn of(report: &Report) -> Self {
+        let kind = match (report.is_delivery, report.is_consumer) {
+            (false, _) => Kind::AccessExecuted,
+            (true, false) => Kind::DeliveryAcknowledged,
+            (true, true) => Kind::DataDelivered,
+        };
+        let party = report.other();
+
+        Self {
+            kind: kind.number(),
+            submitters: if party.was_open { Vec::new() } else { party.owners.clone() },
+            window: report.days().window(report.is_delivery),
+        }
     }
 }
 
@@ -83,8 +121,14 @@ impl Surroundings {
         }
     }
 
+    /// Adds a withheld record whose claimed time touches some days. It may begin before them.
+    pub(crate) fn add_withheld_within(&mut self, found: &LedgerRecord, days: Days) {
+        let withheld = self.withheld.entry((found.stub.kind, found.stub.submitter.0)).or_default();
+        withheld.days.insert(Days::one(days.first.max(found.stub.occurred_at.0 / DAY_MS)));
+    }
+
     pub(super) fn single(&self, report: Report, viewpoint: &Viewpoint<'_>) -> Exchange {
-        let may_be_withheld = self.may_be_withheld(&report);
+        let may_be_withheld = self.may_have(&OtherHalf::of(&report));
         let status = if may_be_withheld && !viewpoint.sees_all(&report) {
             Status::CannotTell
         } else if viewpoint.now.0 <= report.last_ms.saturating_add(LATE_REPORT_MS) {
@@ -94,8 +138,9 @@ impl Surroundings {
         };
 
         let may_be_corrected = may_be_withheld && viewpoint.may_lack_correction(&report);
+        let may_be_siblings = may_be_withheld && viewpoint.is_owed_by_own_bureau(&report);
         let awaited = report.other().owner_then.or_else(|| self.likely_reporter(&report));
-        Exchange { awaited, may_be_corrected, ..Exchange::new(status, vec![report], false) }
+        Exchange { awaited, may_be_corrected, may_be_siblings, ..Exchange::new(status, vec![report], false) }
     }
 
     /// Who owes the other half for a name that had no owner at the time: a later owner that reports for the name,
@@ -127,18 +172,10 @@ impl Surroundings {
     }
 
     /// Whether the stub of a withheld record fits the other half of a report.
-    fn may_be_withheld(&self, report: &Report) -> bool {
-        let other_kind = match (report.is_delivery, report.is_consumer) {
-            (false, _) => Kind::AccessExecuted,
-            (true, false) => Kind::DeliveryAcknowledged,
-            (true, true) => Kind::DataDelivered,
-        };
-        let window = report.days().window(report.is_delivery);
-
+    pub(crate) fn may_have(&self, half: &OtherHalf) -> bool {
         self.withheld.iter().any(|((kind, submitter), withheld)| {
-            *kind == other_kind.number()
-                && report.other().accepts(*submitter)
-                && withheld.days.touches(window)
+            let may_submit = half.submitters.is_empty() || half.submitters.contains(submitter);
+            *kind == half.kind && may_submit && withheld.days.touches(half.window)
         })
     }
 }

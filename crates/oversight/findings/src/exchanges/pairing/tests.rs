@@ -150,8 +150,12 @@ fn reconcile(first_leaf: u64, drafts: &[Draft], caller: Option<u32>) -> Vec<Exch
     }
     let owns = |name: &str| caller.is_some_and(|caller| context.owners.is_owner(BureauNumber(caller), name));
     let mut found = Vec::new();
-    let viewpoint =
-        Viewpoint { now: UnixMillis(START + 10 * DAY_MS), owns: &owns, corrected_at: &BTreeMap::new() };
+    let viewpoint = Viewpoint {
+        now: UnixMillis(START + 10 * DAY_MS),
+        owns: &owns,
+        corrected_at: &BTreeMap::new(),
+        department_of: None,
+    };
     let collect = |exchange| {
         found.push(exchange);
         Ok(())

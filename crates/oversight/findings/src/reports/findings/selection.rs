@@ -10,7 +10,7 @@ use crate::finding::{Finding, FindingType, Reason, State};
 /// selects the findings that have none.
 #[derive(Clone, Debug, Default)]
 pub struct Selection {
-    /// The bureau that they concern.
+    /// The bureau that they concern. To a department, its own bureau means only itself.
     pub bureau: Option<BureauNumber>,
     /// The bureau that they concern, or to which they have returned since its decision. One that has returned
     /// is listed whenever it arose.
@@ -56,10 +56,13 @@ impl Selection {
         let matches = |wanted: Option<BureauNumber>, found: Option<u32>| {
             wanted.is_none_or(|wanted| found.unwrap_or(0) == wanted.0)
         };
-        let is_in_inbox = matches(self.inbox_of, finding.bureau) || self.has_returned(finding);
+        let concerns = |wanted: Option<BureauNumber>| {
+            wanted.is_none() || matches(wanted, finding.bureau) && !finding.is_of_sibling
+        };
+        let is_in_inbox = concerns(self.inbox_of) || self.has_returned(finding);
 
         is_in_inbox
-            && matches(self.bureau, finding.bureau)
+            && concerns(self.bureau)
             && matches(self.data_of, finding.provider)
             && matches(self.claimant, finding.claimant)
             && matches(self.late_by, finding.delayed_paperwork().map(|paperwork| paperwork.bureau))

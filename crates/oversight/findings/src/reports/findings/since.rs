@@ -8,7 +8,7 @@ use muniment_core::limits::LATE_REPORT_MS;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_reader::Result;
-use muniment_reader::reads::{get_each, of_kinds, scan_until};
+use muniment_reader::reads::{get_each, of_kinds};
 
 use crate::exchanges::margin_ms;
 use crate::finding::{Finding, FindingType};
@@ -46,7 +46,8 @@ pub(crate) async fn earliest_claimed(
 }
 
 /// Looks at the records that were accepted, corrected or decided since a time.
-async fn earliest_touched(evaluator: &Evaluator<'_>, since: UnixMillis) -> Result<UnixMillis> {
+async fn earliest_touched(evaluator: &mut Evaluator<'_>, since: UnixMillis) -> Result<UnixMillis> {
+    let plan = evaluator.plan().await?;
     let from_ms = since.0.saturating_sub(LATE_REPORT_MS);
     let corrections = evaluator.corrections();
     let deliveries = [Kind::DataDelivered, Kind::DeliveryAcknowledged].map(Kind::number);
@@ -66,7 +67,7 @@ async fn earliest_touched(evaluator: &Evaluator<'_>, since: UnixMillis) -> Resul
     let kinds: Vec<Kind> =
         Kind::TABLE.iter().map(|row| row.kind).filter(|kind| kind.is_submitted()).collect();
     let question = Question { accepted: Some(Period { from_ms, to_ms: 0 }), ..of_kinds(&kinds) };
-    scan_until(evaluator.source, question, evaluator.basis.end, &mut visit).await?;
+    Box::pin(plan.scan(evaluator.source, question, evaluator.basis.end, &mut visit)).await?;
 
     let older: BTreeSet<_> = corrections
         .all()

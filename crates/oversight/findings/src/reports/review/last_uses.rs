@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Question;
 use muniment_core::{Kind, LeafIndex};
-use muniment_reader::reads::{get_each, scan_until};
+use muniment_reader::reads::get_each;
 use muniment_reader::{Basis, Parties, Result};
 use muniment_state_machine::state::period::Period;
 use serde::Serialize;
@@ -68,12 +68,13 @@ impl<'a> LastUses<'a> {
         let question: Question = on_days(days, &USES);
         let moved = evaluator.moved_into(on_days(days.possible_starts(), &[]).occurred);
 
+        let plan = evaluator.plan().await?;
         let mut deferred = Deferred::new();
         let context = &mut evaluator.context;
         let mut visit = |found: &LedgerRecord| {
             deferred.view(found, context)?.map_or(Ok(()), |view| add(found, view, context))
         };
-        scan_until(evaluator.source, question, evaluator.basis.end, &mut visit).await?;
+        Box::pin(plan.scan(evaluator.source, question, evaluator.basis.end, &mut visit)).await?;
         get_each(evaluator.source, moved, &mut visit).await?;
 
         evaluator.finish(deferred, add).await

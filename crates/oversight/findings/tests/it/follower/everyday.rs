@@ -13,7 +13,7 @@ use crate::traffic::Random;
 
 const PORT: &str = DEPARTMENTS[2];
 /// It has no owner at first.
-const COUNTY: &str = "org:county";
+pub(super) const COUNTY: &str = "org:county";
 const X_ROAD: &str = "xroad:service";
 const TYPES: [&str; 6] = ["missing", "missing", "differs", "outside-grant", "over-quota", "withdrawn"];
 

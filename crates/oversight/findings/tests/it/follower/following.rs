@@ -25,6 +25,8 @@ pub(super) const ALWAYS: Range<UnixMillis> = UnixMillis(0)..UnixMillis(u64::MAX)
 
 pub(super) struct Following {
     pub(super) bureau: u32,
+    /// Empty for the whole bureau.
+    pub(super) scope: Vec<&'static str>,
     pub(super) follower: Follower,
     /// Why it has rebuilt the store.
     pub(super) rebuilds: Vec<String>,
@@ -37,6 +39,7 @@ impl Following {
     pub(super) fn on_disk(bureau: u32, dir: TempDir) -> Self {
         Self {
             bureau,
+            scope: Vec::new(),
             follower: Follower::open(dir.path()).unwrap(),
             rebuilds: Vec::new(),
             notices: Arc::default(),
@@ -50,7 +53,7 @@ impl Following {
     }
 
     pub(super) fn round(&mut self, model: &Model) -> muniment_reader::Result<Round> {
-        block_on(self.follower.catch_up(&model.caller(self.bureau), &mut |progress| {
+        block_on(self.follower.catch_up(&model.acting_for(self.bureau, &self.scope), &mut |progress| {
             if let Progress::Rebuilding(reason) = progress {
                 self.rebuilds.push(reason);
             }
@@ -63,7 +66,12 @@ impl Following {
 
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
         runtime
-            .block_on(WithStore::open(model.caller(self.bureau), Some(self.dir.path()), Need::Recent, notify))
+            .block_on(WithStore::open(
+                model.acting_for(self.bureau, &self.scope),
+                Some(self.dir.path()),
+                Need::Recent,
+                notify,
+            ))
             .unwrap()
     }
 
@@ -72,10 +80,23 @@ impl Following {
         self.round(model).unwrap();
 
         let seed = random.below(u64::MAX);
-        let stored = results(&self.source(model), seed);
+        let mut stored = results(&self.source(model), seed);
         assert_eq!(*self.notices.lock().unwrap(), [""; 0]);
 
-        difference("", &stored, &results(&WithStore::direct(model.caller(self.bureau)), seed))
+        let mut direct = results(&WithStore::direct(model.acting_for(self.bureau, &self.scope)), seed);
+
+        if !self.scope.is_empty() {
+            remove_bases(&mut stored);
+            remove_bases(&mut direct);
+        }
+        difference("", &stored, &direct)
+    }
+}
+
+/// A department's direct read does not count the stubs of others, and its store does.
+fn remove_bases(results: &mut Value) {
+    for result in results.as_object_mut().unwrap().values_mut().filter_map(Value::as_object_mut) {
+        result.remove("basis");
     }
 }
 
