@@ -184,7 +184,7 @@ async fn subcommand(
         Command::Outside(OutsideCommand::Propose(subcommand)) => {
             Box::pin(outside::run(client, subcommand)).await
         }
-        Command::Tag(arguments) => Box::pin(tag::run(client, arguments)).await,
+        Command::Tag(arguments) => Box::pin(tag::run(connection, client, arguments)).await,
         Command::Finding(subcommand) => {
             Box::pin(finding::run(connection, client, import_key, subcommand)).await
         }

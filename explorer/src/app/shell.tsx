@@ -7,7 +7,7 @@ import { COMMON_TEXT } from "../text/common";
 import { CONSOLE_WORDING } from "../text/console-wording";
 import { SHELL_TEXT } from "../text/shell";
 import { Icon } from "../ui/icon";
-import { Bureau, Quoted, SurroundingsContext } from "../ui/inline";
+import { Bureau, Joined, Named, Quoted, SurroundingsContext } from "../ui/inline";
 import { Fact, Facts, Masthead, Title } from "../ui/layout";
 import { useText, WordingContext } from "../ui/preferences";
 import { Notice, Status } from "../ui/status";
@@ -80,6 +80,16 @@ function Identity({
           <b class="quoted">
             <Bureau number={context.bureau} />
           </b>
+        )}
+        {context.acts_for && (
+          <span>
+            {text.actsFor}{" "}
+            <Joined
+              items={context.acts_for.map((name) => (
+                <Named kind="party" name={name} />
+              ))}
+            />
+          </span>
         )}
         {context.console ? (
           <Account staff={context.console} onSignedOut={onSignedOut} />

@@ -40,6 +40,9 @@ export const PERSON_TEXT = table(
       destroyed_key: "Years whose search key has been destroyed.",
       unresolved: "An access that concerns you, but whose record is missing or withheld.",
       unowned_issuer: "Other bureaus’ uses of a licence whose issuer is not on this bureau’s list.",
+      other_departments: "Records of this bureau’s other departments. Please ask the bureau itself.",
+      unreferenced_lists:
+        "Lists of persons that do not name their access’s record. Only the bureau itself can search those.",
       other_bureaus:
         "Other bureaus’ records, apart from uses of licences that this bureau issued. Please ask each bureau.",
       untagged: "Records that do not identify you, or do so by another number.",
@@ -84,6 +87,8 @@ export const PERSON_TEXT = table(
       destroyed_key: "查询密钥已销毁的年份。",
       unresolved: "与您有关、但其记录缺失或无权查看的访问。",
       unowned_issuer: "签发机关不在本单位名单中的证照被其他单位使用的情况。",
+      other_departments: "本单位其他部门的记录，请向本单位查询。",
+      unreferenced_lists: "未注明所属访问记录的当事人名单，此类名单只能由本单位统一查询。",
       other_bureaus: "其他单位的记录（使用本单位所发证照的除外），请分别向各单位查询。",
       untagged: "未标明您的身份，或以其他号码标明的记录。",
       deliveries: "批量交付，以及未逐一列明当事人的批量访问。",

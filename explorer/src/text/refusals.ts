@@ -9,6 +9,13 @@ const en = {
   no_choice: ["A choice is missing", "Choose one of the options."],
   no_deadline: ["The deadline is missing", "Choose a day."],
   no_role: ["You do not have the role for this", "Ask your administrator for it."],
+  out_of_scope: [
+    "This is outside your department",
+    "You can read and decide only what concerns the names at the top of the page. Ask a colleague who acts for the whole bureau.",
+  ],
+  own_write: ["You prepared this yourself", "Another approver must confirm it."],
+  not_pending: ["This no longer waits", "It was confirmed or discarded. Reload the page."],
+  preparer_left: ["Its first approver may no longer approve it", "Discard it, and prepare it again."],
   no_text: ["The text is missing", "Give your reasons."],
   long_text: ["The text is too long", "Shorten it to about 1,900 letters, or 630 Chinese characters."],
   personal_data: [
@@ -146,6 +153,13 @@ export const REFUSAL_TEXT = table<Record<RefusalCode, Explained>>(en, {
   no_choice: ["尚未作出选择", "请选择其中一项。"],
   no_deadline: ["尚未填写答复期限", "请选择日期。"],
   no_role: ["您没有此项操作所需的角色", "请向管理员申请。"],
+  out_of_scope: [
+    "此事项不属于本部门",
+    "您只能查看和处理与页面顶部所列名称有关的事项。请联系代表整个单位的同事。",
+  ],
+  own_write: ["此事项由您本人经办", "须由另一名审批员复核。"],
+  not_pending: ["此事项已不在等待复核", "它已被复核或作废。请刷新页面。"],
+  preparer_left: ["经办人已无权审批此事项", "请将其作废后重新办理。"],
   no_text: ["尚未填写理由", "请填写理由。"],
   long_text: ["文字过长", "请缩减至约 630 个汉字（或 1,900 个字母）以内。"],
   personal_data: [

@@ -105,6 +105,9 @@ export const SEARCH_TEXT = table(
     splitOwn: (parts: number) =>
       `This search took ${parts} questions. An evidence file holds one question: keep all parts.`,
     narrowed: "This covers only the records in which your bureau is provider, consumer or submitter.",
+    narrowedToDepartment: "This covers only the records in which your department is provider or consumer.",
+    lacksScopePrefix:
+      "Of the names under a prefix, it has only those that are on the party list or that you typed.",
     lacksPrefixed: "For names under a prefix on your party list, it has only your own reports.",
     splitPrefix:
       "The local program found the names under a prefix. Evidence proves the answer for the names that it lists, but not that the prefix covers no others.",
@@ -214,6 +217,8 @@ export const SEARCH_TEXT = table(
       `每次查询每一方最多包含 ${names} 个名称，因此本次分为 ${parts} 次查询。一个证据文件只含一次查询，请保存全部文件。`,
     splitOwn: (parts) => `本次查询分为 ${parts} 个部分。每个证据文件对应一个部分，请全部保存。`,
     narrowed: "以下仅含本单位作为提供方、使用方或提交单位的记录。",
+    narrowedToDepartment: "以下仅含本部门作为提供方或使用方的记录。",
+    lacksScopePrefix: "前缀之下的名称，仅含名单中逐一列明的和您输入的名称。",
     lacksPrefixed: "名单中以前缀表示的名称，仅含本单位提交的报告。",
     splitPrefix: "前缀之下的名称由本机程序找出。证据只证明所列名称的查询结果，不证明该前缀之下没有其他名称。",
     downloadPart: (part, parts) => `下载证据：第 ${part} 部分，共 ${parts} 部分`,

@@ -33,6 +33,7 @@ export const SHELL_TEXT = table(
     whatIsVerified: "What is verified, and by whom",
     legend:
       "This browser has verified whatever has a green mark. Figures, findings and states are computed by the program on this computer, from records that it verified. Names, licences’ states, counters, and that a list of grants or applications is complete, are one member’s word.",
+    actsFor: "Only for",
     otherZone: "Days are counted in another time zone than this browser’s. Tell your administrator.",
     goTo: "Record number",
     go: "Go",
@@ -76,6 +77,7 @@ export const SHELL_TEXT = table(
     whatIsVerified: "哪些内容经过核验",
     legend:
       "带绿色标记的内容已由本浏览器验证。数字、问题和状态由本机程序根据其验证过的记录算出。名称、证照状态、计数以及授权和申请列表的完整性，仅来自某个成员的陈述。",
+    actsFor: "仅代表",
     otherZone: "计算日期所用的时区与本浏览器不同。请告知管理员。",
     goTo: "记录编号",
     go: "转到",

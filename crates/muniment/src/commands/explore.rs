@@ -55,6 +55,8 @@ pub(crate) struct ExploreArguments {
 #[derive(Debug, Subcommand)]
 enum ExploreCommand {
     /// Print the subject of the person who wrote a record in the console.
+    ///
+    /// If a second person confirmed the record, that subject is on a second line.
     Who {
         /// The record, or a tag from the console's log.
         #[arg(value_name = "LEAF")]
@@ -106,11 +108,16 @@ pub(super) async fn run(
     };
 
     if let Some(ExploreCommand::Who { trace, settings }) = &arguments.command {
-        let what =
-            format!("nobody in {} has that tag: list former staff there, without roles", settings.display());
-        console::result(
-            Box::pin(who(&api, &Settings::read(settings)?, *trace)).await?.ok_or(Missing(what))?,
-        )?;
+        let what = format!(
+            "{} lacks a person who acted: list former staff there, without roles",
+            settings.display()
+        );
+        let subjects = Box::pin(who(&api, &Settings::read(settings)?, *trace)).await?;
+
+        subjects.iter().flatten().try_for_each(console::result)?;
+        if subjects.contains(&None) {
+            bail!(Missing(what));
+        }
         return Ok(Exit::Ok);
     }
     if let Some(ExploreCommand::Ping { settings }) = &arguments.command {
@@ -164,7 +171,8 @@ fn check_certificate(connection: &Connection) -> anyhow::Result<Role> {
     let certificate = Certificate::read(&file)?;
 
     if !matches!(certificate.role(), Role::Staff | Role::Client | Role::Outside) {
-        let remedy = "issue one with `munimentd setup issue DIR --client console --role console`";
+        let remedy =
+            "issue one with `munimentd setup issue DIR --client console --role console --whole-bureau`";
         let role = certificate.role_name;
         bail!(UsageError(format!(
             "{} has the role `{role}`, which the console does not accept: {remedy}",

@@ -2,6 +2,7 @@
 
 mod input;
 mod keys;
+mod lookups;
 mod usage;
 
 use std::path::{Path, PathBuf};
@@ -16,6 +17,7 @@ use muniment_io::{UsageError, console, now};
 
 use self::input::Input;
 use super::follow_up::own_bureau;
+use crate::cli::Connection;
 use crate::exit::Exit;
 use muniment_reader::time_input::first_time;
 
@@ -49,8 +51,14 @@ pub(crate) enum TagCommand {
     /// List who used one person's data, as far as this bureau can tell.
     ///
     /// Reads the person's identifier from stdin. Lists the accesses that concern the person, the uses of the
-    /// person's licences, and what the search cannot cover.
+    /// person's licences, and what the search cannot cover. It first records the lookup in the ledger, and shows
+    /// nothing if that fails.
     Usage(usage::UsageArguments),
+    /// List who has looked persons up, with `tag usage` or in the console.
+    ///
+    /// With --keys, it reads a person's identifier from stdin, and lists only the lookups of that person.
+    /// `muniment explore who` names the console's user behind a leaf.
+    Lookups(lookups::LookupsArguments),
     /// Delete a past year's key, and record that. Its tags can then never be linked to persons again.
     Destroy(keys::DestroyArguments),
 }
@@ -68,14 +76,19 @@ pub(super) fn print(arguments: &TagArguments) -> anyhow::Result<Exit> {
     Ok(Exit::Ok)
 }
 
-pub(super) async fn run(client: &Client, arguments: TagArguments) -> anyhow::Result<Exit> {
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    arguments: TagArguments,
+) -> anyhow::Result<Exit> {
     match arguments.command {
         Some(_) if arguments.keys.is_some() || arguments.at.is_some() || arguments.input.exact => {
             Err(UsageError("put options after the command, as in `tag usage --keys DIR`".to_owned()).into())
         }
         Some(TagCommand::Keys(arguments)) => keys::create(client, &arguments),
         Some(TagCommand::Replace(arguments)) => Box::pin(keys::replace(client, &arguments)).await,
-        Some(TagCommand::Usage(arguments)) => Box::pin(usage::run(client, &arguments)).await,
+        Some(TagCommand::Usage(arguments)) => Box::pin(usage::run(connection, client, &arguments)).await,
+        Some(TagCommand::Lookups(arguments)) => Box::pin(lookups::run(client, &arguments)).await,
         Some(TagCommand::Destroy(arguments)) => Box::pin(keys::destroy(client, &arguments)).await,
         None => print(&arguments),
     }

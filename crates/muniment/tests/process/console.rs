@@ -3,10 +3,12 @@
 mod agreement;
 mod colleagues;
 mod county;
+mod departments;
 mod floods;
 mod licences;
 mod person;
 mod present_grants;
+mod second_person;
 mod server;
 mod sharing;
 mod store;
@@ -57,7 +59,7 @@ const READS: [&str; 27] = [
     "ListRecords",
     "Query",
 ];
-const WRITES: [(&str, &str); 20] = [
+const WRITES: [(&str, &str); 21] = [
     ("prepare/reply", "responder"),
     ("prepare/reply-all", "responder"),
     ("prepare/open-case", "supervisor"),
@@ -76,6 +78,7 @@ const WRITES: [(&str, &str); 20] = [
     ("prepare/refuse", "approver"),
     ("prepare/answer-objection", "approver"),
     ("prepare/confirm-recall", "applicant"),
+    ("prepare/second-confirmation", "approver"),
     ("person", "enquirer"),
     ("export", "exporter"),
 ];
@@ -126,7 +129,7 @@ fn each_route_needs_its_role_and_its_own_page() {
         }
         assert_eq!(console.call(role, "Submit", &json!({})).why(), "not_found");
     }
-    for route in READS.into_iter().chain(WRITES.map(|it| it.0)).chain(["confirm"]) {
+    for route in READS.into_iter().chain(WRITES.map(|it| it.0)).chain(["confirm", "discard", "pending"]) {
         let refused = console.call("stranger", route, &json!({})).json();
         assert_eq!(
             (&refused["class"], &refused["subject"]),

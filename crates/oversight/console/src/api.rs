@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::middleware::from_fn;
 use axum::response::{IntoResponse as _, Response};
@@ -10,6 +10,7 @@ use axum::routing::post;
 use axum::{Extension, Router};
 use bytes::Bytes;
 use muniment_client::{Client, RawRead};
+use muniment_core::ActsFor;
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::Proposal;
 use muniment_reader::{Ledger, Proof};
@@ -37,12 +38,18 @@ pub struct Api {
     pub store: Option<Arc<SharedStore>>,
 }
 
-pub(crate) type Shared = State<Arc<Api>>;
+/// The API of one call. The routes have no state, so a handler can reach the ledger only in its caller's scope.
+pub(crate) type Shared = Extension<Arc<Api>>;
+
+/// The pages, and the calls that only read. A layer must give each call its [`Shared`].
+pub(crate) fn routes() -> Result<Router, crate::Error> {
+    Ok(assets::routes().map_err(crate::Error::Pages)?.merge(reads()))
+}
 
 impl Api {
-    /// The pages, and the calls that only read.
-    pub(crate) fn routes(self) -> Result<Router, crate::Error> {
-        Ok(assets::routes().map_err(crate::Error::Pages)?.merge(reads(self)))
+    /// The API of a department's staff. It has no store, because that holds the other departments' records too.
+    pub(crate) fn narrowed_to(&self, acts_for: &ActsFor) -> Self {
+        Self { client: self.client.narrowed_to(acts_for.clone()), store: None, ..self.clone() }
     }
 
     pub(crate) const fn ledger(&self, unproven: bool) -> Ledger<'_> {
@@ -55,7 +62,7 @@ impl Api {
     }
 }
 
-fn reads(api: Api) -> Router {
+fn reads() -> Router {
     Router::new()
         .route("/api/context", post(describe))
         .route("/api/members", post(members))
@@ -73,7 +80,6 @@ fn reads(api: Api) -> Router {
         .merge(sharing::routes())
         .route("/api/{method}", post(relay))
         .layer(from_fn(gzip::json))
-        .with_state(Arc::new(api))
 }
 
 /// The context with which the program reads.
@@ -82,6 +88,8 @@ fn reads(api: Api) -> Router {
 pub(crate) struct ContextJson<'a> {
     name: &'a str,
     bureau: Option<u32>,
+    /// The scope of a department's person or certificate.
+    acts_for: Option<&'a [String]>,
     stale: bool,
     /// The text of the context's own trust file, never a node's.
     trust: String,
@@ -91,10 +99,11 @@ pub(crate) struct ContextJson<'a> {
     console: Option<Staff>,
 }
 
-async fn describe(State(api): Shared, staff: Option<Extension<Staff>>) -> Result<Response, Failure> {
+async fn describe(Extension(api): Shared, staff: Option<Extension<Staff>>) -> Result<Response, Failure> {
     respond_sorted(&ContextJson {
         name: &api.context,
         bureau: api.client.bureau().map(|bureau| bureau.0),
+        acts_for: api.client.acts_for().map(ActsFor::entries),
         stale: api.freshness != Freshness::Linearizable,
         trust: api.client.trust().to_json(),
         utc_offset_minutes: chrono::Local::now().offset().local_minus_utc() / 60,
@@ -103,7 +112,7 @@ async fn describe(State(api): Shared, staff: Option<Extension<Staff>>) -> Result
 }
 
 /// Whether earlier releases may have imported names in other spellings.
-async fn is_old(State(api): Shared) -> Result<Response, Failure> {
+async fn is_old(Extension(api): Shared) -> Result<Response, Failure> {
     respond(&api.ledger(false).is_old().await)
 }
 
@@ -124,7 +133,7 @@ struct ProposalJson {
 }
 
 /// The proposals of the last 30 days, by one member's word.
-async fn proposals(State(api): Shared) -> Result<Response, Failure> {
+async fn proposals(Extension(api): Shared) -> Result<Response, Failure> {
     let known = api.client.proposals(api.freshness).await?;
 
     let proposals =
@@ -147,7 +156,7 @@ pub(crate) enum MemberJson {
 }
 
 /// Each endpoint's progress. The client compares each checkpoint with its pin, and so notices a fork.
-async fn members(State(api): Shared) -> Result<Response, Failure> {
+async fn members(Extension(api): Shared) -> Result<Response, Failure> {
     let members = api.client.progress().await.into_iter().map(|(endpoint, state)| match state {
         Ok((header, checkpoint)) => MemberJson::Reached {
             endpoint,
@@ -161,7 +170,7 @@ async fn members(State(api): Shared) -> Result<Response, Failure> {
     respond_sorted(&members.collect::<Vec<_>>())
 }
 
-async fn relay(State(api): Shared, Path(name): Path<String>, request: Bytes) -> Result<Bytes, Failure> {
+async fn relay(Extension(api): Shared, Path(name): Path<String>, request: Bytes) -> Result<Bytes, Failure> {
     let unknown = || {
         Failure::new(
             StatusCode::NOT_FOUND,

@@ -13,10 +13,12 @@ mod follow_up;
 mod grants;
 mod limits;
 mod other_change;
+mod pending;
 pub(crate) mod person;
 pub(crate) mod prepare;
 mod requests;
 mod room;
+pub(crate) mod second_person;
 mod settings;
 mod socket;
 mod terms;
@@ -26,26 +28,25 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::Router;
-use axum::extract::State;
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::routing::post;
+use axum::{Extension, Router};
 use futures::FutureExt as _;
 use muniment_client::Client;
-use muniment_core::BureauNumber;
 use muniment_core::tag::{TagKey, TagKeys, Year};
+use muniment_core::{ActsFor, BureauNumber};
 use muniment_io::{UsageError, now};
 use tokio::net::UnixListener;
-use tokio::sync::Semaphore;
+use tokio::sync::{Mutex, Semaphore};
 
+use self::access::Entrance;
 pub(crate) use self::access::Staff;
 pub use self::actor::{Trace, who};
-use self::limits::Limits;
+use self::pending::PendingWrites;
 use self::prepare::route;
-use self::room::Room;
 pub use self::settings::Settings;
 pub use self::socket::ping;
-use crate::api::Api;
+use crate::api::{self, Api};
 use crate::{Error, headers, random};
 
 /// How the origin of each ledger of `munimentd dev` begins.
@@ -65,34 +66,34 @@ enum Login {
     },
 }
 
+/// The console as one call may use it.
+#[derive(Clone)]
 struct Console {
     api: Api,
     /// Calls only the bureau's own nodes. The other client keeps failing over to all members.
     private_client: Client,
     bureau: BureauNumber,
-    login: Login,
-    limits: Limits,
-    room: Room,
+    login: Arc<Login>,
     exports: Arc<Semaphore>,
+    /// Held while a pending write is added, recorded or discarded.
+    pending_turn: Arc<Mutex<()>>,
 }
 
-type Shared = State<Arc<Console>>;
+type Shared = Extension<Arc<Console>>;
 
 impl Console {
     fn routes(api: Api, private_client: Client, login: Login) -> Result<Router, Error> {
         private_client.keep_to_own_bureau();
 
         let bureau = own_bureau(&api)?;
-        let pages = api.clone().routes()?;
-        let console = Arc::new(Self {
+        let console = Self {
             api,
             private_client,
             bureau,
-            login,
-            limits: Limits::default(),
-            room: Room::of_console(),
+            login: Arc::new(login),
             exports: Arc::new(Semaphore::new(1)),
-        });
+            pending_turn: Arc::default(),
+        };
 
         let writes = Router::new()
             .merge(route::<follow_up::Reply>())
@@ -116,9 +117,47 @@ impl Console {
             .route("/api/person", post(person::uses))
             .route("/api/confirm", post(confirm::confirm))
             .route("/api/export", post(export::export))
-            .with_state(Arc::clone(&console));
-        Ok(pages.merge(writes).layer(from_fn_with_state(console, access::admit)))
+            .route("/api/pending", post(second_person::list))
+            .route("/api/prepare/second-confirmation", post(second_person::review))
+            .route("/api/discard", post(second_person::discard));
+
+        let entrance = Arc::new(Entrance::new(console));
+        Ok(api::routes()?.merge(writes).layer(from_fn_with_state(entrance, access::admit)))
     }
+
+    /// The console of a narrower scope. `None` if the scope does not lie within this one's.
+    fn narrowed_to(&self, acts_for: &ActsFor) -> Option<Self> {
+        includes(self.acts_for(), Some(acts_for)).then(|| Self {
+            api: self.api.narrowed_to(acts_for),
+            private_client: self.private_client.narrowed_to(acts_for.clone()),
+            ..self.clone()
+        })
+    }
+
+    /// The person's scope, or else the certificate's.
+    fn acts_for(&self) -> Option<&ActsFor> {
+        self.api.client.acts_for()
+    }
+
+    /// What the file says now. The demonstration has none.
+    fn settings(&self) -> Result<Option<Settings>, UsageError> {
+        match &*self.login {
+            Login::Proxy(file) => Settings::read(file).map(Some),
+            Login::Demo { .. } => Ok(None),
+        }
+    }
+}
+
+/// As [`ActsFor::includes`], where no scope stands for the whole bureau.
+fn includes(wider: Option<&ActsFor>, narrower: Option<&ActsFor>) -> bool {
+    wider.is_none_or(|wider| narrower.is_some_and(|narrower| wider.includes(narrower)))
+}
+
+fn beyond_certificate(acts_for: &ActsFor) -> String {
+    format!(
+        "a person acts for {acts_for}, which the console's certificate does not: narrow `acts_for` in the console's \
+         settings, or issue a certificate with a wider scope"
+    )
 }
 
 fn own_bureau(api: &Api) -> Result<BureauNumber, UsageError> {
@@ -158,13 +197,22 @@ impl Server {
     /// bureau's own nodes.
     ///
     /// # Errors
-    /// If the keys are missing or another bureau's, or the socket cannot be created.
+    /// If the keys are missing or another bureau's, a person's scope exceeds the certificate's, or the socket or the
+    /// directory of pending writes cannot be created.
     pub fn bind(api: Api, private_client: Client, file: &Path, settings: &Settings) -> Result<Self, Error> {
         let keys = actor::keys(&api, settings)?;
         let year = Year::of(now()).ok_or_else(|| UsageError("this machine's clock is wrong".to_owned()))?;
         keys.key(year).map_err(|error| UsageError(format!("{}: {error}", settings.keys.display())))?;
         if year.next().is_none_or(|next| keys.key(next).is_err()) {
             tracing::warn!("there is no key for next year: add it with `muniment tag keys`");
+        }
+
+        let mut scopes = settings.staff.values().filter_map(|rights| rights.acts_for.as_ref());
+        if let Some(wider) = scopes.find(|scope| !includes(api.client.acts_for(), Some(scope))) {
+            return Err(UsageError(format!("{}: {}", file.display(), beyond_certificate(wider))).into());
+        }
+        if settings.second_person.is_some() {
+            PendingWrites::of(settings).check_writable().map_err(|error| UsageError(error.to_string()))?;
         }
 
         let routes = Console::routes(api, private_client, Login::Proxy(file.to_owned()))?

@@ -10,6 +10,11 @@ use serde::Serialize;
 
 use crate::Error;
 
+/// Nodes and drafts refuse a scope with the same reason as a role or a bureau. Only these words tell them apart.
+fn is_about_scope(refusal: &str) -> bool {
+    refusal.contains("acts only for") || refusal.contains("you act only for")
+}
+
 /// What sort of failure it is. The first six are those of the command line's exit codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
@@ -56,9 +61,13 @@ pub(crate) enum Code {
     NoText,
     NoTitle,
     NotOwnGrant,
+    NotPending,
     NotSupervisor,
     OldRules,
+    OutOfScope,
+    OwnWrite,
     PersonalData,
+    PreparerLeft,
     Timeout,
     UnknownId,
     WrongNumber,
@@ -148,7 +157,7 @@ impl Failure {
     pub(crate) fn refused(code: impl Into<Code>, message: impl Into<String>) -> Self {
         let code = code.into();
         let status = match code {
-            Code::NoRole => StatusCode::FORBIDDEN,
+            Code::NoRole | Code::OutOfScope => StatusCode::FORBIDDEN,
             Code::Busy => StatusCode::TOO_MANY_REQUESTS,
             _ => StatusCode::CONFLICT,
         };
@@ -201,6 +210,9 @@ impl From<muniment_reader::Error> for Failure {
             failure.0.reason = call.reason().map(Reason::name);
             failure.0.advice = Some(call.advice());
         }
+        if failure.0.class == FailureClass::NotPermitted && is_about_scope(&failure.0.message) {
+            failure.0.code = Some(Code::OutOfScope);
+        }
         failure
     }
 }
@@ -226,6 +238,9 @@ impl From<muniment_sharing::Error> for Failure {
     fn from(error: muniment_sharing::Error) -> Self {
         match error {
             muniment_sharing::Error::Read(error) => error.into(),
+            muniment_sharing::Error::Refused(refusal) if is_about_scope(&refusal.to_string()) => {
+                Self::refused(Code::OutOfScope, refusal.to_string())
+            }
             muniment_sharing::Error::Refused(refusal) => {
                 Self::refused(refusal.code.map_or(Code::Unworded, Code::Sharing), refusal.to_string())
             }

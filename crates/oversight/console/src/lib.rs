@@ -4,7 +4,7 @@
 //!
 //! Guarantees: the explorer cannot write. The console writes only records that it built itself and that a
 //! person with the right role confirmed, each once. No record or log line has a person's subject,
-//! or a citizen's identifier.
+//! or a citizen's identifier. Each call of a department's staff reaches the ledger only in their scope.
 //!
 //! Must never: relay a write, approve a proposal, log a person in, parse arguments, or print.
 //!
@@ -39,6 +39,11 @@
 //!   colleague's later change.
 //! - Confirming a write cancels the other prepared writes about the same leaves.
 //! - A reply or a closing is refused if the ledger has received another about the same leaves since the review.
+//!
+//! A bureau can require a second person for its grants (`console/second_person.rs`).
+//!
+//! The console does not decide what lies in a department's scope. It states the person's scope in each call, and the
+//! node filters. Only `access::admit` has the whole bureau's connections and store, so no route can skip that.
 //!
 //! The console leaves rules and sign-in to other components:
 //!

@@ -4,16 +4,16 @@ use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use axum::Router;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::middleware::{Next, from_fn_with_state, map_response};
 use axum::response::{IntoResponse as _, Response};
+use axum::{Extension, Router};
 use muniment_client::Client;
 use muniment_core::{Hash, Suite};
 use tokio::net::TcpListener;
 
-use crate::api::Api;
+use crate::api::{self, Api};
 use crate::{Error, console, headers, random};
 
 const TOKEN: &str = "x-muniment-token";
@@ -29,7 +29,7 @@ pub struct Local {
 impl Local {
     /// The explorer, which only reads. Port 0 is any free port.
     pub async fn explorer(api: Api, port: u16) -> Result<Self, Error> {
-        Self::bind(api.routes()?, port).await
+        Self::bind(api::routes()?.layer(Extension(Arc::new(api))), port).await
     }
 
     /// The console without a login, whose one user has every role. `private_client` is as for

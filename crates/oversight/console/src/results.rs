@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use axum::extract::State;
+use axum::Extension;
 use axum::response::Response;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -108,7 +108,7 @@ pub(crate) struct Reconciled<'a> {
 }
 
 /// The JSON of `muniment report reconcile --all`, with the latest exchanges of each status.
-pub(crate) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn reconcile(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, _) = Request::parse(&api, &body)?;
     let bureau = request.bureau.map(|number| number.to_string());
     let period = request.period()?;
@@ -127,7 +127,7 @@ pub(crate) async fn reconcile(State(api): Shared, body: Bytes) -> Result<Respons
 }
 
 /// The JSON of `muniment report effectiveness`.
-pub(crate) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn effectiveness(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, _) = Request::parse(&api, &body)?;
     let periods = [period(request.before)?, period(request.after)?];
     let source = api.for_reading(request.unproven).await?;
@@ -135,7 +135,7 @@ pub(crate) async fn effectiveness(State(api): Shared, body: Bytes) -> Result<Res
 }
 
 /// A period's totals, with some of the selected findings of each sort.
-pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn findings(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, _) = Request::parse(&api, &body)?;
     let selection = request.selection()?;
 
@@ -144,7 +144,7 @@ pub(crate) async fn findings(State(api): Shared, body: Bytes) -> Result<Response
 }
 
 /// What concerns a bureau or has returned to it, or the findings about its data, by the time of acceptance.
-pub(crate) async fn inbox(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn inbox(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, _) = Request::parse(&api, &body)?;
     if request.bureau.is_none() && request.data_of.is_none() {
         return Err(invalid("it needs a bureau").into());
@@ -171,7 +171,7 @@ pub(crate) struct CasesJson<'a> {
 }
 
 /// The JSON of `muniment case list`.
-pub(crate) async fn cases(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn cases(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, _) = Request::parse(&api, &body)?;
     let bureau = request.bureau.map(BureauNumber);
 
@@ -190,7 +190,7 @@ pub(crate) struct ViewsJson<'a> {
 }
 
 /// The views of some leaves.
-pub(crate) async fn views(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn views(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (Request { leaves, .. }, ledger) = Request::parse(&api, &body)?;
     if leaves.len() > VIEWS_MAX {
         return Err(invalid(format_args!("it has over {VIEWS_MAX} leaves")).into());
@@ -210,7 +210,7 @@ pub(crate) async fn views(State(api): Shared, body: Bytes) -> Result<Response, F
 }
 
 /// The exact names that stand for a bureau as provider or consumer.
-pub(crate) async fn bureau_names(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn bureau_names(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let side = Side::from_str_name(&format!("SIDE_{}", request.side.to_uppercase()));
     let wanted =
@@ -236,7 +236,7 @@ pub(crate) struct CorrectedMatchesJson {
 
 /// The leaves that match the questions of a search only after correction. Of the request's `leaves`, which are the
 /// answer's, it also gives those that match only before. `since_ms` is when the first of those was accepted.
-pub(crate) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn corrected_matches(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let questions = request.questions.iter().map(|text| question(text)).collect::<Result<Vec<_>, _>>()?;
 
@@ -260,7 +260,7 @@ pub(crate) async fn corrected_matches(State(api): Shared, body: Bytes) -> Result
 }
 
 /// The JSON of `muniment authorisation review`.
-pub(crate) async fn review(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(crate) async fn review(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, ledger) = Request::parse(&api, &body)?;
     let options = ReviewOptions {
         at_ms: request.at_ms.unwrap_or_else(|| now().0),

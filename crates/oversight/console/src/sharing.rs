@@ -4,12 +4,9 @@ mod json;
 mod rows;
 mod waiting;
 
-use std::sync::Arc;
-
-use axum::Router;
-use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
+use axum::{Extension, Router};
 use bytes::Bytes;
 use muniment_core::identifier::Identifier;
 use muniment_core::{BureauNumber, LeafIndex};
@@ -33,7 +30,7 @@ use crate::failure::{Code, Failure, invalid};
 const ENTRIES_MAX: usize = 100;
 const CODES_MAX: usize = 1_000;
 
-pub(crate) fn routes() -> Router<Arc<Api>> {
+pub(crate) fn routes() -> Router {
     Router::new()
         .route("/api/catalogue", post(catalogue))
         .route("/api/titles", post(titles))
@@ -80,7 +77,7 @@ pub(crate) struct CatalogueJson<'a> {
     incomplete: bool,
 }
 
-async fn catalogue(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+async fn catalogue(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let search = Search {
         text: request.text,
@@ -105,7 +102,7 @@ async fn catalogue(State(api): Shared, body: Bytes) -> Result<Response, Failure>
 }
 
 /// The titles of those of some data sets whose entries the bureau may read.
-async fn titles(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+async fn titles(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (mut request, sharing) = open(&api, &body).await?;
 
     // A correction can give a record any text as its data set, and a member would refuse the whole list.
@@ -125,7 +122,7 @@ pub(crate) struct DataSetJson<'a> {
 }
 
 /// An entry with its history. It is `null` if there is none that the bureau may read.
-async fn data_set(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+async fn data_set(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let code = request.data_set.ok_or_else(|| invalid("it needs a data set"))?;
 
@@ -145,7 +142,7 @@ pub(crate) struct Applications {
     applications: Vec<Box<RawValue>>,
 }
 
-async fn applications(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+async fn applications(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let filter = ApplicationFilter {
         leaf: request.leaf.map(LeafIndex),
@@ -179,7 +176,7 @@ pub(crate) struct Grants {
 }
 
 /// A grant that is asked for by its number has its rows used, even without a quota.
-async fn grants(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+async fn grants(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let filter = GrantFilter {
         leaf: request.leaf.map(LeafIndex),
@@ -216,7 +213,7 @@ pub(crate) struct LicenceStateJson<'a> {
 }
 
 /// A licence's present state, by its typed issuer and number.
-async fn licence(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+async fn licence(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (request, sharing) = open(&api, &body).await?;
     let issuer = sharing.sought_party(&request.issuer)?;
     let number: Number = request.number.parse().map_err(|why| Failure::refused(Code::InvalidNumber, why))?;

@@ -11,7 +11,7 @@ use muniment_reader::search::BureauNames;
 use muniment_sharing::licence;
 use ts_rs::{Config, TS, TypeVisitor};
 
-use crate::console::{confirm, person, prepare};
+use crate::console::{confirm, person, prepare, second_person};
 use crate::{api, results, sharing};
 
 const HEAD: &str =
@@ -90,6 +90,7 @@ fn typescript() -> String {
     all.visit::<confirm::ConfirmedJson>();
     all.visit::<person::UsageJson<'_>>();
     all.visit::<prepare::PreparedJson>();
+    all.visit::<second_person::PendingJson>();
 
     all.declare_names("Answer", &Answer::ALL.map(Answer::name));
     all.declare_names("FindingType", &FindingType::ALL.map(FindingType::name));

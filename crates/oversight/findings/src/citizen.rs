@@ -2,6 +2,7 @@
 
 mod key_history;
 mod licence_terms;
+mod lookup;
 mod search;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -10,7 +11,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::tag::{Person, TagKeys, Year};
 use muniment_core::v1::Side;
 use muniment_core::v1::record::Body;
-use muniment_core::{Flag, LeafIndex, UnixMillis};
+use muniment_core::{ActsFor, Flag, LeafIndex, UnixMillis};
 use muniment_reader::act::Tally;
 use muniment_reader::corrections::copies::content;
 use muniment_reader::statement::Statement;
@@ -18,6 +19,7 @@ use muniment_reader::{Bureaus, Result, Source};
 use serde::Serialize;
 
 pub use self::key_history::KeyHistory;
+pub use self::lookup::Lookup;
 use self::search::{Search, body};
 use crate::RequestError;
 use crate::finding::Finding;
@@ -102,6 +104,8 @@ pub struct Values {
 impl Usage {
     /// Searches for the bureau that has `keys`. `tags` are the person's, for all its years.
     ///
+    /// It leaves no record. A program that shows the result calls [`Lookup::record_and_search`] instead.
+    ///
     /// # Errors
     /// If a call fails, or `keys` lacks a key that has replaced another.
     pub async fn read(source: &dyn Source, keys: &TagKeys, tags: &[Vec<u8>]) -> Result<Self, RequestError> {
@@ -111,7 +115,7 @@ impl Usage {
         let mut evaluator = Evaluator::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
         let mut search = Search::new(&mut evaluator, keys.bureau());
         let corrected = Box::pin(search.uses(tags)).await?;
-        let not_covered = gaps(keys, &history.destroyed, &search);
+        let not_covered = gaps(keys, &history.destroyed, &search, source.acts_for());
         let has_records = !search.stated.is_empty();
 
         // A retry still has the values that were corrected in the first report, and so must not count.
@@ -179,6 +183,7 @@ fn gaps(
     keys: &TagKeys,
     destroyed: &BTreeMap<Year, LeafIndex>,
     search: &Search<'_, '_>,
+    acts_for: Option<&ActsFor>,
 ) -> Vec<(&'static str, String)> {
     let mut gaps = Vec::new();
     if let Some((first, last)) = keys.years().next().zip(keys.years().next_back()) {
@@ -206,6 +211,13 @@ fn gaps(
             "other bureaus' records of licences from {issuer}, which is not on this one's party list"
         );
         gaps.push(("unowned_issuer", text));
+    }
+
+    if let Some(acts_for) = acts_for {
+        let others = format!("this bureau's records that do not concern {acts_for}: ask the bureau itself");
+        let lists =
+            "lists of persons that do not refer to their access's leaf, which only the whole bureau can read";
+        gaps.extend([("other_departments", others), ("unreferenced_lists", lists.to_owned())]);
     }
     gaps.extend(NEVER_COVERED.map(|(code, text)| (code, text.to_owned())));
     gaps

@@ -8,7 +8,7 @@ import type { Problem } from "../data/api";
 import { AdministratorDetail, LoginHelp, refusalCode, useExplanation } from "../loaded";
 
 /** With other codes, the console's message adds only advice for the command line. */
-const FOR_ADMINISTRATOR: readonly RefusalCode[] = ["no_key", "not_permitted"];
+const FOR_ADMINISTRATOR: readonly RefusalCode[] = ["no_key", "not_permitted", "out_of_scope"];
 
 /** A refusal's leaves are some records, and then their last correction or an acceptance. */
 export function namedRecords(leaves: readonly number[] = []): Record<string, JSX.Element> {
@@ -27,7 +27,7 @@ export function Refusal({
   children: ComponentChildren;
 }): JSX.Element {
   // The usual text for this class is about searches.
-  const coded = problem.class === "not_permitted" ? { ...problem, code: problem.class } : problem;
+  const coded = problem.class === "not_permitted" ? { code: problem.class, ...problem } : problem;
   const code = refusalCode(coded);
   const [title, remedy = ""] = useExplanation(coded);
 

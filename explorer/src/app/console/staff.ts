@@ -8,10 +8,14 @@ export function useIsConsole(): boolean {
   return Boolean(useLedger().context.console);
 }
 
+export function useIsDepartment(): boolean {
+  return useLedger().context.acts_for !== null;
+}
+
 /** The number of the bureau for which the reader may act in a role, if there is one. */
 export function useActingBureau(role: StaffRole): number | undefined {
   const [{ context }, { bureaus }] = [useLedger(), useDirectory()];
   if (context.bureau === null || !context.console?.roles.includes(role)) return undefined;
   const supervises = bureaus.some((it) => it.bureau === context.bureau && it.supervises);
-  return role !== "supervisor" || supervises ? context.bureau : undefined;
+  return role !== "supervisor" || (supervises && context.acts_for === null) ? context.bureau : undefined;
 }

@@ -100,10 +100,11 @@ export function useDirectoryOf(ledger: Ledger, visit: number): Directory {
 
 export const DirectoryContext = createContext(directoryOf([]));
 
-/** Whether the caller is known to be no auditor or supervisor, and so may search only by its own names. */
+/** Whether the caller is a department, or known to be no auditor or supervisor, and so may search only by its own names. */
 export function useIsLimited(): boolean {
-  const [{ bureaus }, caller] = [useDirectory(), useLedger().context.bureau];
-  return bureaus.some(({ bureau, oversees }) => bureau === caller && !oversees);
+  const { bureaus } = useDirectory();
+  const { bureau: own, acts_for } = useLedger().context;
+  return acts_for !== null || bureaus.some(({ bureau, oversees }) => bureau === own && !oversees);
 }
 
 export function useDirectory(): Directory {

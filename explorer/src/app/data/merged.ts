@@ -49,9 +49,9 @@ export async function askInParts(
   try {
     return { question, ...(await askAll(ledger, [question], options, scanned)) };
   } catch (error) {
-    const caller = ledger.context.bureau;
+    const caller = ledger.context;
     const isRefused = error instanceof CallError && error.problem.class === "not_permitted";
-    if (!isRefused || caller === null) throw error;
+    if (!isRefused || caller.bureau === null) throw error;
 
     const { questions, lacksPrefixed } = ownQuestions(
       question,

@@ -163,9 +163,13 @@ decides: ReadonlyArray<number>, replaced: ReadonlyArray<Replaced>, }>;
 
 export type Confirmed = Readonly<{
 /**
- * One for each record.
+ * One for each record, unless it waits.
  */
-leaves: ReadonlyArray<number>, }>;
+leaves: ReadonlyArray<number>,
+/**
+ * Whether nothing is recorded until a second person confirms it.
+ */
+waits: boolean, }>;
 
 /**
  * The holder's consent to one use of a licence.
@@ -175,7 +179,11 @@ export type Consent = "given" | "missing";
 /**
  * The context with which the program reads.
  */
-export type Context = Readonly<{ name: string, bureau: number | null, stale: boolean,
+export type Context = Readonly<{ name: string, bureau: number | null,
+/**
+ * The scope of a department's person or certificate.
+ */
+acts_for: ReadonlyArray<string> | null, stale: boolean,
 /**
  * The text of the context's own trust file, never a node's.
  */
@@ -511,6 +519,16 @@ export type PairVolume = Readonly<{ provider: number | null, provider_name: stri
 /**
  * An end of 0 is open.
  */
+export type Pending = Readonly<{ id: string,
+/**
+ * The first person's subject.
+ */
+preparer: string,
+/**
+ * In base64.
+ */
+record: string, }>;
+
 export type Period = Readonly<{ from_ms: number, to_ms: number, }>;
 
 export type PeriodReport = Readonly<{ from: string, until: string, figures: { [key in string]: number | null }, shared_certificates: ReadonlyArray<SharedCertificate>, totals: Totals, days: ReadonlyArray<DayTotal>, facts: ReadonlyArray<BureauReporting>, late_paperwork: ReadonlyArray<LateBureau>,

@@ -10,6 +10,7 @@ import { Notice, Status } from "../../ui/status";
 import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
+import { useIsConsole } from "../console/staff";
 import { useIsLimited } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { scopeOf } from "../findings/read";
@@ -21,6 +22,7 @@ import { IncompleteNotice } from "../sharing/inline";
 import { ChangesCard } from "./changes";
 import { INBOX_LISTED } from "./inbox";
 import { InboxList, ServedList } from "./lists";
+import { PendingCard } from "./pending";
 import { PunctualityCard } from "./punctuality";
 import { RisksCard } from "./risks";
 import { useRows } from "./rows";
@@ -90,10 +92,12 @@ function BureauInbox(props: Props): JSX.Element {
   const text = useText(INBOX_TEXT);
   const work = useWork(props.bureau, props.scope, INBOX_LISTED);
   const inbox = valueOf(work.inbox);
+  const isConsole = useIsConsole();
 
   return (
     <>
       {inbox && <LagNotice basis={inbox.basis} />}
+      {isConsole && props.canReply && <PendingCard />}
       <WaitingCard work={work} {...props} />
       <RisksCard risks={valueOf(work.agenda)?.risks ?? []} />
       <PunctualityCard bureau={props.canReply ? undefined : props.bureau} />

@@ -114,7 +114,9 @@ function RecentCard({ bureau }: { bureau: number }): JSX.Element {
   const ledger = useLedger();
 
   const accepted = { fromMs: BigInt(startOfDay(Date.now(), -RECENT_DAYS)) };
-  const question = create(QuestionSchema, { kinds: DECISIONS, submitters: [bureau], accepted });
+  const scope = ledger.context.acts_for ?? [];
+  const providers = scope.some((entry) => entry.endsWith("*")) ? [] : [...scope];
+  const question = create(QuestionSchema, { kinds: DECISIONS, submitters: [bureau], providers, accepted });
   const load = useLoad((signal) => ask(ledger, question, { signal, unproven: true, matchesMax: LISTED_MAX }));
 
   const columns: Column<Decision>[] = [
@@ -140,7 +142,7 @@ function RecentCard({ bureau }: { bureau: number }): JSX.Element {
         {({ leaves, gap }) => (
           <>
             {gap === "limit" && <p>{text.tooMany(leaves.length)}</p>}
-            {leaves.length === 0 ? (
+            {decisionsIn(leaves).length === 0 ? (
               <p class="empty">{text.noneRecent}</p>
             ) : (
               <Paged items={decisionsIn(leaves).reverse()} size={10}>

@@ -6,13 +6,13 @@ import { useContext } from "preact/hooks";
 
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
 import type { Question } from "../../gen/muniment/v1/answer_pb";
-import { ownerOf } from "../../names/owner";
 import { RECORD_TEXT } from "../../text/record";
 import { Card } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Paged } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
+import { isOwnName } from "../data/department";
 import { useDirectory, useIsLimited } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { askInParts } from "../data/merged";
@@ -53,7 +53,7 @@ function Reports({ question, except }: { question: Question; except: bigint }): 
 export function OtherReports({ leaf }: { leaf: Leaf }): JSX.Element | null {
   const view = useContext(ViewsContext)?.get(leaf.index);
   const { bureaus } = useDirectory();
-  const caller = useLedger().context.bureau;
+  const caller = useLedger().context;
   const isLimited = useIsLimited();
 
   const body = leaf.record?.body.value;
@@ -65,8 +65,8 @@ export function OtherReports({ leaf }: { leaf: Leaf }): JSX.Element | null {
 
   // Only auditors and supervisors may search by an exchange ID alone. Others add a name that they own.
   if (isLimited) {
-    if (ownerOf(body.provider, bureaus) === caller) question.providers = [body.provider];
-    else if (ownerOf(body.consumer, bureaus) === caller) question.consumers = [body.consumer];
+    if (isOwnName(body.provider, caller, bureaus)) question.providers = [body.provider];
+    else if (isOwnName(body.consumer, caller, bureaus)) question.consumers = [body.consumer];
     else return null;
   }
   return <Reports question={question} except={leaf.index} />;

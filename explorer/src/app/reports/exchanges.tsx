@@ -2,7 +2,6 @@
 
 import type { JSX } from "preact";
 
-import { ownerOf } from "../../names/owner";
 import { RECONCILIATION_TEXT } from "../../text/reconciliation";
 import { SCHEMA_TEXT } from "../../text/schema";
 import { CorrectionNote } from "../../ui/correction-notes";
@@ -12,6 +11,7 @@ import { useText } from "../../ui/preferences";
 import { Status } from "../../ui/status";
 import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
+import { isOwnName } from "../data/department";
 import { useDirectory, useIsLimited } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { CaseLine } from "../cases/words";
@@ -25,10 +25,10 @@ import type { Side } from "./report";
 
 /** Only auditors and supervisors may search by an exchange ID alone. Others add a name that they own. */
 function ExchangeLink({ row }: { row: Exchange }): JSX.Element {
-  const [{ bureaus }, caller] = [useDirectory(), useLedger().context.bureau];
+  const [{ bureaus }, caller] = [useDirectory(), useLedger().context];
   const isLimited = useIsLimited();
-  const own = SIDES.find((side) => ownerOf(row[side], bureaus) === caller);
-  const limit: Record<string, string> = own ? { [own]: row[own] } : { submitter: String(caller) };
+  const own = SIDES.find((side) => isOwnName(row[side], caller, bureaus));
+  const limit: Record<string, string> = own ? { [own]: row[own] } : { submitter: String(caller.bureau) };
   return (
     <a href={pageHref("search", { exchange: row.exchange, ...(isLimited && limit) })}>
       <Quoted text={row.exchange} />

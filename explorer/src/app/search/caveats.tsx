@@ -19,7 +19,7 @@ export function Caveats({ params }: { params: URLSearchParams }): JSX.Element | 
   const isByName = NAME_FIELDS.some((field) => params.has(field));
   const isOld = useLoad(async (signal) => isByName && (await callLocal<boolean>("is-old", {}, signal)));
   const hasEarlier = isOld.state === "ready" && isOld.value;
-  const unasked = unaskedParties(params, bureaus, context.bureau).map((name) => <Quoted text={name} />);
+  const unasked = unaskedParties(params, bureaus, context).map((name) => <Quoted text={name} />);
   if (!hasEarlier && unasked.length === 0) return null;
   return (
     <Notice tone="unproven" title={text.otherSpellings}>

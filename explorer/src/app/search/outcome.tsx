@@ -18,6 +18,7 @@ import type { Leaf } from "../../verifier";
 import { PackageExport } from "../console/package";
 import { csvFile } from "../csv/file";
 import { useRecordSheet } from "../csv/records";
+import { useIsDepartment } from "../console/staff";
 import { MATCHES_MAX } from "../data/answer";
 import type { Answer } from "../data/answer";
 import type { Reselected } from "../data/corrected";
@@ -32,6 +33,19 @@ import { EvidenceFiles } from "./evidence";
 
 /** A party list can have a thousand names. The evidence files have them all. */
 const VALUES_SHOWN = 20;
+
+function Narrowed({ lacksPrefixed }: { lacksPrefixed: boolean }): JSX.Element {
+  const text = useText(SEARCH_TEXT);
+  const [covered, lacking] = useIsDepartment()
+    ? [text.narrowedToDepartment, text.lacksScopePrefix]
+    : [text.narrowed, text.lacksPrefixed];
+
+  return (
+    <p class="caveat">
+      {covered} {lacksPrefixed && lacking}
+    </p>
+  );
+}
 
 function Incomplete({
   gap,
@@ -99,11 +113,7 @@ function Completeness({
           <Steps steps={ANSWER_STEPS} />
         </details>
       )}
-      {answer.narrowed && (
-        <p class="caveat">
-          {text.narrowed} {answer.narrowed.lacksPrefixed && text.lacksPrefixed}
-        </p>
-      )}
+      {answer.narrowed && <Narrowed {...answer.narrowed} />}
       {answer.reselected && <CorrectionNotes reselected={answer.reselected} />}
       <AnswerReservations answer={verifier} />
       {showsQuestion && <QuestionFacts question={question} valuesMax={VALUES_SHOWN} />}

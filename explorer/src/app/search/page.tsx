@@ -36,7 +36,7 @@ function Results({ params }: { params: URLSearchParams }): JSX.Element {
     const bureaus = namesBureaus(params) ? await readBureaus(ledger, options.signal) : [];
     const dataSets = namesDataSetTitles(params) ? await readDataSets(ledger, options.signal) : [];
     const { names, scanned } = await readPartyLists(params, bureaus, options.signal);
-    const question = readQuestion(params, { bureaus, dataSets, listed: names }, ledger.context.bureau);
+    const question = readQuestion(params, { bureaus, dataSets, listed: names }, ledger.context);
     return askInParts(ledger, question, { ...options, unproven }, scanned);
   });
   return (

@@ -5,11 +5,12 @@ import { create } from "@bufbuild/protobuf";
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
 import type { Question } from "../../gen/muniment/v1/answer_pb";
 import type { KnownName } from "../../names/closest";
-import { ownerOf } from "../../names/owner";
 import { spellings, spellText } from "../../names/spelling";
 import { ANY_FLAG } from "../../ui/answer";
 import { FLAGS, KIND_NAMES } from "../../verifier";
 import type { BureauEntry } from "../data/bureaus";
+import { isOwnName } from "../data/department";
+import type { Caller } from "../data/department";
 import { partyNames as listedNames } from "../data/known-names";
 import type { Side } from "../reports/report";
 import { parseLeafIndex } from "../route";
@@ -68,9 +69,10 @@ function partyNames(field: FieldName, typed: string, bureaus: readonly BureauEnt
 }
 
 /** Only auditors and supervisors may ask by others' names, so any other caller asks for those that it owns. */
-function askable(names: string[], bureaus: readonly BureauEntry[], caller: number | null): string[] {
-  if (bureaus.some(({ bureau, oversees }) => bureau === caller && oversees)) return names;
-  const owned = names.filter((name) => ownerOf(name, bureaus) === caller);
+function askable(names: string[], bureaus: readonly BureauEntry[], caller: Caller): string[] {
+  const isOverseer = bureaus.some(({ bureau, oversees }) => bureau === caller.bureau && oversees);
+  if (isOverseer && caller.acts_for === null) return names;
+  const owned = names.filter((name) => isOwnName(name, caller, bureaus));
   return owned.length > 0 ? owned : names;
 }
 
@@ -78,7 +80,7 @@ function askable(names: string[], bureaus: readonly BureauEntry[], caller: numbe
 export function unaskedParties(
   params: URLSearchParams,
   bureaus: readonly BureauEntry[],
-  caller: number | null,
+  caller: Caller,
 ): string[] {
   const unasked = (field: FieldName): string[] =>
     params.getAll(field).flatMap((typed) => {
@@ -106,7 +108,7 @@ interface Known {
 export function readQuestion(
   params: URLSearchParams,
   { bureaus, dataSets, listed }: Known,
-  caller: number | null,
+  caller: Caller,
 ): Question {
   const parties = (side: Side): string[] =>
     distinct([

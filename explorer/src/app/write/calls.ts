@@ -18,6 +18,11 @@ export interface Prepared extends Omit<SentPrepared, "records"> {
   readonly records: readonly { readonly bytes: Uint8Array; readonly record: LedgerRecord }[];
 }
 
+export function readRecord(base64: string): Prepared["records"][number] {
+  const bytes = parseBase64(base64, "a prepared record");
+  return { bytes, record: decodeCanonical(RecordSchema, bytes) };
+}
+
 /** Has the console build the records. This never records anything. */
 export async function prepare(task: Task, draft: Draft): Promise<Prepared> {
   const prepared = await callLocal<SentPrepared>(
@@ -25,16 +30,13 @@ export async function prepare(task: Task, draft: Draft): Promise<Prepared> {
     requestOf(task, draft),
     new AbortController().signal,
   );
-  const records = prepared.records
-    .map((text) => parseBase64(text, "a prepared record"))
-    .map((bytes) => ({ bytes, record: decodeCanonical(RecordSchema, bytes) }));
-  return { ...prepared, records };
+  return { ...prepared, records: prepared.records.map(readRecord) };
 }
 
-/** Returns a leaf for each record. Repeating it gives the same leaves. */
-export async function confirm({ id }: Prepared): Promise<readonly number[]> {
+/** Repeating it gives the same result. */
+export function confirm({ id }: Prepared): Promise<Confirmed> {
   const signal = AbortSignal.timeout(CONFIRM_TIMEOUT_MS);
-  return (await callLocal<Confirmed>("confirm", { id }, signal)).leaves;
+  return callLocal<Confirmed>("confirm", { id }, signal);
 }
 
 /** Verifies each leaf's receipt, and that its record has exactly the bytes that were reviewed. */

@@ -13,7 +13,7 @@ import { Failure, needsReload } from "./failure";
 import { WriteForm } from "./form";
 import { afterFailedConfirm, afterPrepare, afterRefusal, doubtOf } from "./progress";
 import type { Progress, Reviewing } from "./progress";
-import { Result } from "./result";
+import { Result, Waits } from "./result";
 import { Review } from "./review";
 import type { Task } from "./task";
 
@@ -53,7 +53,7 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
     );
   const toResult = (reviewing: Reviewing): Promise<Progress> =>
     confirm(reviewing.prepared).then(
-      (leaves) => ({ step: "result", draft, prepared: reviewing.prepared, leaves }),
+      (confirmed) => ({ step: "result", draft, prepared: reviewing.prepared, confirmed }),
       (error: unknown) => afterFailedConfirm(reviewing, problemOf(error), task),
     );
   const close = (): void => dialog.current?.close();
@@ -105,8 +105,9 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
             close={close}
           />
         )}
-        {progress.step === "result" && (
-          <Result prepared={progress.prepared} leaves={progress.leaves} close={close} />
+        {progress.step === "result" && progress.confirmed.waits && <Waits close={close} />}
+        {progress.step === "result" && !progress.confirmed.waits && (
+          <Result prepared={progress.prepared} leaves={progress.confirmed.leaves} close={close} />
         )}
       </div>
     </dialog>

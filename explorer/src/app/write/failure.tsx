@@ -21,6 +21,7 @@ const OUTDATED: readonly RefusalCode[] = [
   "revoked",
   "decided",
   "withdrawn",
+  "not_pending",
 ];
 
 export function needsReload(problem: Problem | undefined): boolean {

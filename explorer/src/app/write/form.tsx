@@ -21,7 +21,13 @@ import { TermsFields } from "./terms-fields";
 
 const ABOUT_ENTRIES: readonly WriteRoute[] = ["publish", "update-entry"];
 const ABOUT_TERMS: readonly WriteRoute[] = ["apply", "grant", "approve", "amend"];
-const WITHOUT_TEXT: readonly WriteRoute[] = [...ABOUT_ENTRIES, "grant", "approve", "confirm-recall"];
+const WITHOUT_TEXT: readonly WriteRoute[] = [
+  ...ABOUT_ENTRIES,
+  "grant",
+  "approve",
+  "confirm-recall",
+  "second-confirmation",
+];
 
 /** What a write does, if its title does not say all. */
 export function Effect({ route }: { route: WriteRoute }): JSX.Element | null {

@@ -1,9 +1,11 @@
 import type { JSX } from "preact";
+import { useEffect } from "preact/hooks";
 
 import { FORM_TEXT } from "../../text/forms";
 import { useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import type { BureauEntry } from "../data/bureaus";
+import { exactOwnNames } from "../data/department";
 import { useDirectory } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { Field } from "./inputs";
@@ -19,16 +21,23 @@ export function PartyField({
   const text = useText(FORM_TEXT);
   const { bureaus, titles } = useDirectory();
   const bureauName = useBureauName();
-  const own = useLedger().context.bureau;
+  const { context } = useLedger();
+  const own = context.bureau;
 
+  // A department cannot act in its bureau's name, so its own is chosen from the start.
+  const scoped = isOwn && context.acts_for !== null ? exactOwnNames(context, bureaus) : undefined;
+  const initial = draft.party ? undefined : scoped?.[0];
+  useEffect(() => {
+    if (initial !== undefined) change({ party: initial });
+  }, [initial]);
+
+  const option = (code: string): JSX.Element => (
+    <option key={code} value={code}>
+      {titles.party(code) || code}
+    </option>
+  );
   const departments = ({ parties }: BureauEntry): JSX.Element[] =>
-    parties
-      .filter(({ code }) => !code.endsWith("*"))
-      .map(({ code }) => (
-        <option key={code} value={code}>
-          {titles.party(code) || code}
-        </option>
-      ));
+    parties.filter(({ code }) => !code.endsWith("*")).map(({ code }) => option(code));
 
   const ofAny = (entry: BureauEntry): JSX.Element => (
     <optgroup key={entry.bureau} label={bureauName(entry.bureau)}>
@@ -37,7 +46,7 @@ export function PartyField({
     </optgroup>
   );
 
-  const ofOwn = bureaus.filter(({ bureau }) => bureau === own).flatMap(departments);
+  const ofOwn = scoped?.map(option) ?? bureaus.filter(({ bureau }) => bureau === own).flatMap(departments);
   if (isOwn && ofOwn.length === 0) return null;
 
   return (
@@ -48,7 +57,7 @@ export function PartyField({
           value={draft.party ?? ""}
           onChange={(event) => change({ party: event.currentTarget.value })}
         >
-          <option value="">{isOwn && own !== null ? bureauName(own) : text.choose}</option>
+          {!scoped && <option value="">{isOwn && own !== null ? bureauName(own) : text.choose}</option>}
           {isOwn ? ofOwn : bureaus.map(ofAny)}
         </select>
       )}

@@ -1,6 +1,7 @@
 // How far a write has come, and how each response moves it on.
 
 import type { Problem } from "../data/api";
+import type { Confirmed } from "../generated/json";
 import type { Prepared } from "./calls";
 import { movedEntry, movedTerms } from "./edits";
 import type { Draft, Task } from "./task";
@@ -13,7 +14,7 @@ export type Doubt =
 export type Progress = { readonly draft: Draft; readonly problem?: Problem | undefined } & (
   | { readonly step: "form"; readonly isResumed?: boolean }
   | { readonly step: "review"; readonly prepared: Prepared; readonly doubt?: Doubt | undefined }
-  | { readonly step: "result"; readonly prepared: Prepared; readonly leaves: readonly number[] }
+  | { readonly step: "result"; readonly prepared: Prepared; readonly confirmed: Confirmed }
 );
 
 export type Reviewing = Extract<Progress, { step: "review" }>;

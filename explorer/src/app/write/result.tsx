@@ -1,7 +1,8 @@
 import type { JSX } from "preact";
+import { useEffect } from "preact/hooks";
 
 import { CASES_TEXT } from "../../text/cases";
-import { WRITE_TEXT } from "../../text/write";
+import { PENDING_TEXT, WRITE_TEXT } from "../../text/write";
 import { FlagList } from "../../ui/flags";
 import { RecordLinks } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
@@ -61,6 +62,26 @@ function Verification({ load, leaves }: { load: Load<Leaf[]>; leaves: readonly n
         {text.checkAgain}
       </button>
     </Notice>
+  );
+}
+
+/** The result of a first confirmation, where a second is needed. */
+export function Waits({ close }: { close: () => void }): JSX.Element {
+  const text = useText(PENDING_TEXT);
+  const write = useText(WRITE_TEXT);
+  useEffect(reloadPage, []);
+
+  return (
+    <>
+      <Notice tone="warning" title={text.waits}>
+        <p>{text.waitsDetail}</p>
+      </Notice>
+      <div class="actions">
+        <button type="button" class="primary" onClick={close}>
+          {write.close}
+        </button>
+      </div>
+    </>
   );
 }
 

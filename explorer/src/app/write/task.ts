@@ -39,7 +39,8 @@ type Target =
     }
   | { readonly route: "approve" | "refuse" | "withdraw-application"; readonly application: number }
   | { readonly route: "answer-objection"; readonly objection: number }
-  | { readonly route: "confirm-recall"; readonly recall: number };
+  | { readonly route: "confirm-recall"; readonly recall: number }
+  | { readonly route: "second-confirmation"; readonly pending: string };
 
 export type WriteRoute = Target["route"];
 
@@ -153,6 +154,8 @@ export function requestOf({ target, entry }: Task, draft: Draft): object {
       return { ...request, outcome: draft.outcome ?? refuse("no_choice") };
     case "confirm-recall":
       return { ...known, digest: draft.certificate?.digest ?? refuse("no_certificate") };
+    case "second-confirmation":
+      return known;
     default:
       return request;
   }

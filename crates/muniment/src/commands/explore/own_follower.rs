@@ -11,6 +11,7 @@ use axum::Router;
 use axum::routing::get;
 use muniment_client::Client;
 use muniment_console::{Activity, SharedStore, StoreUse};
+use muniment_core::Suite;
 use muniment_findings_cache::Follower;
 use muniment_io::{UsageError, console};
 use muniment_reader::Bureaus;
@@ -74,12 +75,16 @@ fn choose(
     Ok(default_dir(connection, client)?.map(|dir| SharedStore::new(dir, StoreUse::OnceLarge, note)))
 }
 
-/// Contexts of several ledgers and bureaus can share a state directory.
+/// Contexts of several ledgers, bureaus and departments can share a state directory.
 fn default_dir(connection: &Connection, client: &Client) -> anyhow::Result<Option<PathBuf>> {
     let Chosen { file, name, context } = Chosen::read(connection)?;
     let state = context.options(&file, &name)?.state_dir;
     let ledger = client.trust().ledger_id.to_string();
-    Ok(state.zip(client.bureau()).map(|(state, bureau)| state.join(format!("store-{ledger:.16}-{bureau}"))))
+    let scope = client.acts_for().map(|scope| Suite::Sha256.hash(&[scope.encode().as_bytes()]).to_string());
+    let department = scope.map(|digest| format!("-{digest:.16}")).unwrap_or_default();
+
+    let name = client.bureau().map(|bureau| format!("store-{ledger:.16}-{bureau}{department}"));
+    Ok(state.zip(name).map(|(state, name)| state.join(name)))
 }
 
 /// A closed stderr is no reason to stop.

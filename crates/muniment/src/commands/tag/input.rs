@@ -22,12 +22,17 @@ pub(super) struct Input {
 }
 
 impl Input {
-    /// One person for each line.
-    pub(super) fn persons(&self) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Person>>> {
+    pub(super) fn refuse_misplaced(&self) -> anyhow::Result<()> {
         if !self.misplaced.is_empty() {
             let what = "unexpected argument: identifiers are read from stdin, and `--help` lists the rest";
             bail!(UsageError(what.to_owned()));
         }
+        Ok(())
+    }
+
+    /// One person for each line.
+    pub(super) fn persons(&self) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Person>>> {
+        self.refuse_misplaced()?;
         if io::stdin().is_terminal() {
             console::note("type SCHEME:VALUE and Enter, and end with Ctrl-D")?;
         }

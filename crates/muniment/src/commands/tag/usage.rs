@@ -3,10 +3,12 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use muniment_admin::Certificate;
 use muniment_client::Client;
+use muniment_core::v1::{Actor, AuthenticationMethod};
 use muniment_core::{BureauNumber, UnixMillis};
-use muniment_findings::citizen::{Counts, Usage, Use, Values};
-use muniment_io::console;
+use muniment_findings::citizen::{Counts, Lookup, Usage, Use, Values};
+use muniment_io::{console, now};
 use muniment_reader::act::Consent;
 use muniment_reader::corrections::Corrected;
 use muniment_reader::words::{MAY_BE_DECIDED, flags, kind_name, time};
@@ -16,8 +18,9 @@ use serde_json::Value;
 
 use super::input::Input;
 use super::{load_own, unusable};
-use crate::cli::RowsFormat;
+use crate::cli::{Connection, RowsFormat};
 use crate::commands::stale;
+use crate::contexts;
 use crate::exit::Exit;
 use crate::options::OutputFormat;
 use crate::rows::{Rows, print_sorted};
@@ -68,12 +71,15 @@ struct UseJson<'a> {
     view: Value,
 }
 
-pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::Result<Exit> {
+pub(super) async fn run(
+    connection: &Connection,
+    client: &Client,
+    arguments: &UsageArguments,
+) -> anyhow::Result<Exit> {
     let person = arguments.input.person()?;
     let keys = load_own(client, &arguments.keys)?;
     let tags = keys.tags(&person).map_err(|error| unusable(&arguments.keys, &error))?;
-    let (mut years, tags): (Vec<u16>, Vec<Vec<u8>>) =
-        tags.iter().map(|(year, tag)| (year.get(), tag.to_vec())).unzip();
+    let mut years = Vec::from_iter(tags.iter().map(|(year, _)| year.get()));
     years.dedup();
 
     if arguments.proven {
@@ -85,7 +91,8 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
     // The reads that follow the search would show which records are the person's.
     client.keep_to_own_bureau();
     let ledger = stale::ledger(client, Proof::OwnBureau);
-    let usage = Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
+    let lookup = Lookup { keys: &keys, person: &person, actor: actor(connection)?, at: now() };
+    let usage = Box::pin(lookup.record_and_search(&ledger)).await?;
     if usage.is_scheme_doubtful(&person) {
         console::note(
             "no record has this identifier, and its scheme may be mistyped: compare it with the one in your \
@@ -121,6 +128,17 @@ pub(super) async fn run(client: &Client, arguments: &UsageArguments) -> anyhow::
         console::result(format_args!("- {MAY_BE_DECIDED}"))?;
     }
     Ok(Exit::Ok)
+}
+
+/// A command knows its user only by the context's certificate.
+fn actor(connection: &Connection) -> anyhow::Result<Actor> {
+    let Certificate { role_name, name, .. } = Certificate::read(&contexts::certificate(connection)?)?;
+
+    Ok(Actor {
+        system: format!("certificate:{role_name}/{name}"),
+        authentication: AuthenticationMethod::Certificate.into(),
+        ..Actor::default()
+    })
 }
 
 fn in_words(&Counts { uses, checks, attempts }: &Counts) -> String {

@@ -138,7 +138,7 @@ impl<'a> Reader<'a> {
         let (host, token) =
             self.address.trim().strip_prefix("http://").unwrap().split_once("/#token=").unwrap();
         let headers = format!("Host: {host}\r\nX-Muniment-Token: {token}\r\n");
-        post(TcpStream::connect(host).unwrap(), route, &headers, &body.to_string()).ok()
+        post(TcpStream::connect(host).unwrap(), route, &headers, body.to_string()).ok()
     }
 
     fn json(&self, command: &str) -> Value {

@@ -2,10 +2,11 @@
 
 use serde_json::json;
 
-use super::server::Console;
-use super::submit;
+use super::server::{Console, subject};
+use super::{printed, submit};
 use crate::bureaus::{Bureaus, FOUNDERS};
-use crate::ledger::now_ms;
+use crate::invariants::list;
+use crate::ledger::{json, now_ms};
 use crate::samples;
 
 const NUMBER: &str = "11010519491231002X";
@@ -44,5 +45,49 @@ fn a_search_finds_the_uses_and_leaves_the_number_in_no_log() {
     let said = format!("{logs}{}{}", mistyped.json(), malformed.json());
     assert!(
         said.contains("looked up a person") && !said.contains(&NUMBER[..17]) && !said.contains(tag.trim())
+    );
+}
+
+#[test]
+fn each_lookup_is_recorded_first_and_only_the_keys_tell_whom_it_was_about() {
+    let mut bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let console = Console::start(&bureaus, "hefei");
+    let run = |script: &str| bureaus.admin("hefei", script).expect_code(0);
+
+    run("muniment tag keys hefei/tag-keys --from 2026");
+    console.edit("[staff]", "subject_keys = '../tag-keys'\n[staff]");
+    let tag = run(&format!("echo cn-id:{NUMBER} | muniment tag --keys hefei/tag-keys")).stdout;
+
+    console.call("enquirer", "person", &json!({"identifier": NUMBER})).ok();
+    let usage =
+        |person: &str| format!("echo {person} | muniment --deadline 3 tag usage --keys hefei/tag-keys");
+    run(&usage("ee:another"));
+    run(&usage(&format!("cn-id:{NUMBER}")));
+
+    let all = printed(&bureaus, "hefei", "tag lookups");
+    let [by_console, _, by_command] = &list(&all)[..] else { panic!("{all}") };
+    assert_eq!([&by_console["system"], &by_console["reader"]], ["system:console", "bureau:hefei"]);
+    assert!(by_command["system"].as_str().unwrap().starts_with("certificate:"), "{all}");
+
+    let own = run(&format!("echo cn-id:{NUMBER} | muniment tag lookups --keys hefei/tag-keys -o json"));
+    assert_eq!(json(&own), json!([by_console, by_command]));
+    assert_eq!(printed(&bureaus, "bozhou", "tag lookups --bureau hefei"), json!([]));
+
+    let who =
+        run(&format!("muniment explore who {} --settings hefei/console/console.toml", by_console["leaf"]));
+    assert_eq!(who.stdout.trim(), subject("enquirer"));
+
+    let records = printed(&bureaus, "hefei", "record list");
+    let reads = list(&records).iter().filter_map(|found| found["record"]["ledger_read"]["digest"].as_str());
+    assert_eq!(reads.collect::<std::collections::BTreeSet<_>>().len(), 3);
+    assert!(!records.to_string().contains(NUMBER) && !records.to_string().contains(tag.trim()));
+
+    // Without a majority, a stale read still works, but nothing can be recorded.
+    bureaus.kill("bozhou");
+    let unrecorded = bureaus.admin("hefei", &format!("{} --stale", usage("ee:another")));
+    assert!(
+        unrecorded.stdout.is_empty() && unrecorded.stderr.contains("SubmitBatch"),
+        "{}",
+        unrecorded.stderr
     );
 }

@@ -49,15 +49,21 @@ impl Response {
     }
 }
 
-fn request(route: &str, headers: &str, body: &str) -> String {
-    format!("POST /api/{route} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len())
+fn request(route: &str, headers: &str, body: &[u8]) -> Vec<u8> {
+    let head = format!("POST /api/{route} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n", body.len());
+    [head.as_bytes(), body].concat()
 }
 
-pub(super) fn post(mut stream: impl Read + Write, route: &str, headers: &str, body: &str) -> Response {
-    let request = request(route, headers, body);
+pub(super) fn post(
+    mut stream: impl Read + Write,
+    route: &str,
+    headers: &str,
+    body: impl AsRef<[u8]>,
+) -> Response {
+    let request = request(route, headers, body.as_ref());
     // A refusal may come before the whole body is read.
     let mut response = Vec::new();
-    drop(stream.write_all(request.as_bytes()));
+    drop(stream.write_all(&request));
     drop(stream.read_to_end(&mut response));
     let end = response.windows(4).position(|it| it == b"\r\n\r\n").unwrap();
     Response {
@@ -91,7 +97,7 @@ impl Console {
     /// `role` is that of its certificate.
     pub(super) fn start_as(bureaus: &Bureaus, code: &str, role: &str, options: &str) -> Self {
         let files = "muniment --config $CODE/contexts.toml tag keys $CODE/console/keys --from 2026
-            munimentd setup issue $CODE --client console --role $ROLE
+            munimentd setup issue $CODE --client console --role $ROLE --whole-bureau
             muniment --config $CODE/console/contexts.toml context set console --trust trust.json --founding founding \\
               --certificate $CODE/clients/console.pem --key $CODE/clients/console.key --state $CODE/console/state";
         bureaus.run(code, &format!("ROLE={role}\n{files}")).expect_code(0);
@@ -105,6 +111,17 @@ impl Console {
         let settings = "contexts = 'contexts.toml'\ncontext = 'console'\nsocket = 'socket'\nkeys = 'keys'\n\
             address = 'https://console.example'\n[staff]\n";
         fs::write(dir.join("console.toml"), format!("{settings}{}", staff.concat())).unwrap();
+        Self::run(bureaus, code, options)
+    }
+
+    /// Kills it, and starts it with the same settings.
+    pub(super) fn restart(self, bureaus: &Bureaus, code: &str) -> Self {
+        drop(self);
+        Self::run(bureaus, code, "")
+    }
+
+    fn run(bureaus: &Bureaus, code: &str, options: &str) -> Self {
+        let dir = bureaus.at(&format!("{code}/console"));
         let mut serve = bureaus.shell(
             code,
             &format!("exec muniment --deadline 15 explore --serve $CODE/console/console.toml {options}"),
@@ -125,12 +142,26 @@ impl Console {
         fs::write(&file, fs::read_to_string(&file).unwrap().replace(from, to)).unwrap();
     }
 
+    /// Lists a further person, who has all the roles that a department's staff can have.
+    pub(super) fn add_person(&self, name: &str, acts_for: &[&str]) {
+        let roles = Vec::from_iter(ROLES.into_iter().filter(|role| *role != "supervisor"));
+        self.edit(
+            "[staff]",
+            &format!("[staff]\n{} = {{ acts_for = {acts_for:?}, roles = {roles:?} }}", subject(name)),
+        );
+    }
+
+    pub(super) fn call_with_bytes(&self, role: &str, route: &str, body: &[u8]) -> Response {
+        let headers = format!("{OWN_PAGE}X-Forwarded-User: {}\r\n", subject(role));
+        post(UnixStream::connect(self.dir.join("socket")).unwrap(), route, &headers, body)
+    }
+
     pub(super) fn send(&self, route: &str, headers: &str, body: &Value) -> Response {
-        post(UnixStream::connect(self.dir.join("socket")).unwrap(), route, headers, &body.to_string())
+        post(UnixStream::connect(self.dir.join("socket")).unwrap(), route, headers, body.to_string())
     }
 
     pub(super) fn call(&self, role: &str, route: &str, body: &Value) -> Response {
-        self.send(route, &format!("{OWN_PAGE}X-Forwarded-User: {}\r\n", subject(role)), body)
+        self.call_with_bytes(role, route, body.to_string().as_bytes())
     }
 
     /// Sends a call whose response is lost when the connection is dropped.
@@ -138,7 +169,7 @@ impl Console {
         let headers = format!("{OWN_PAGE}X-Forwarded-User: {}\r\n", subject(role));
         let mut stream = UnixStream::connect(self.dir.join("socket")).unwrap();
 
-        stream.write_all(request(route, &headers, &body.to_string()).as_bytes()).unwrap();
+        stream.write_all(&request(route, &headers, body.to_string().as_bytes())).unwrap();
         stream
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Instant;
 
 use axum::body::{Body, HttpBody as _, to_bytes};
@@ -10,12 +11,14 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use futures::StreamExt as _;
+use muniment_core::ActsFor;
 use muniment_findings::RefusalCode;
 use serde::Serialize;
 
-use super::limits::{BODY_BYTES_MAX, Rate};
-use super::settings::{Role, Settings, is_subject};
-use super::{Console, Login, Shared};
+use super::limits::{BODY_BYTES_MAX, Limits, Rate};
+use super::room::Room;
+use super::settings::{Rights, Role, Settings, is_subject};
+use super::{Console, Login, beyond_certificate};
 use crate::failure::{Code, Failure, FailureClass, Problem};
 
 const USER: &str = "x-forwarded-user";
@@ -25,7 +28,7 @@ const DEMO: &str = "demo";
 /// How much of a header a refusal quotes.
 const QUOTED_CHARS_MAX: usize = 100;
 /// The routes that the log names. Any other path is the caller's text.
-const LOGGED: [&str; 22] = [
+const LOGGED: [&str; 25] = [
     "context",
     "prepare/reply",
     "prepare/reply-all",
@@ -45,12 +48,15 @@ const LOGGED: [&str; 22] = [
     "prepare/amend",
     "prepare/answer-objection",
     "prepare/confirm-recall",
+    "prepare/second-confirmation",
     "confirm",
+    "pending",
+    "discard",
     "export",
     "person",
 ];
 /// The routes with the lower rate.
-const WRITES: [&str; 4] = ["/api/prepare/", "/api/confirm", "/api/export", "/api/person"];
+const WRITES: [&str; 5] = ["/api/prepare/", "/api/confirm", "/api/discard", "/api/export", "/api/person"];
 /// The routes that can read any number of records.
 const REPORTS: [&str; 10] = [
     "/api/reconcile",
@@ -64,6 +70,32 @@ const REPORTS: [&str; 10] = [
     "/api/waiting",
     "/api/person",
 ];
+
+/// What only [`admit`] has.
+pub(super) struct Entrance {
+    /// With all the rights of the certificate.
+    whole: Console,
+    limits: Limits,
+    room: Room,
+}
+
+impl Entrance {
+    pub(super) fn new(whole: Console) -> Self {
+        Self { whole, limits: Limits::default(), room: Room::of_console() }
+    }
+
+    /// The person, and the console in that person's scope.
+    fn identify(&self, subject: &str, headers: &HeaderMap) -> Result<(Staff, Console), Failure> {
+        let (staff, acts_for) = match &*self.whole.login {
+            Login::Proxy(file) => listed(file, subject, headers)?,
+            Login::Demo { .. } => (Staff::demo(), None),
+        };
+        let Some(acts_for) = acts_for else { return Ok((staff, self.whole.clone())) };
+
+        let narrowed = self.whole.narrowed_to(&acts_for);
+        Ok((staff, narrowed.ok_or_else(|| wrong_settings(beyond_certificate(&acts_for)))?))
+    }
+}
 
 /// The person who makes a call, with the roles that the settings give at that moment.
 #[derive(Clone, Serialize)]
@@ -79,8 +111,12 @@ impl Staff {
         Self { subject: DEMO.to_owned(), roles: Role::ALL.into(), demo: true }
     }
 
+    pub(super) fn has(&self, role: Role) -> bool {
+        self.roles.contains(&role)
+    }
+
     pub(super) fn need(&self, role: Role) -> Result<(), Failure> {
-        if self.roles.contains(&role) {
+        if self.has(role) {
             return Ok(());
         }
         Err(Failure::refused(Code::NoRole, format!("this needs the role {}", serde_json::to_string(&role)?)))
@@ -95,6 +131,10 @@ fn only<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 
 fn wrong(what: impl Into<String>) -> Failure {
     Failure::new(StatusCode::FORBIDDEN, FailureClass::Request, what)
+}
+
+fn wrong_settings(what: String) -> Failure {
+    Failure::new(StatusCode::SERVICE_UNAVAILABLE, FailureClass::Settings, what)
 }
 
 /// A header's value for a message. The caller chooses it and the log gets it, so it is cut and escaped.
@@ -129,27 +169,26 @@ fn check_address(settings: &Settings, headers: &HeaderMap) -> Result<(), Failure
 }
 
 /// The file is read for each call, so that a removal works at once.
-fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<Staff, Failure> {
-    let mut settings = Settings::read(file)
-        .map_err(|error| Failure::new(StatusCode::SERVICE_UNAVAILABLE, FailureClass::Settings, error.0))?;
+fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<(Staff, Option<ActsFor>), Failure> {
+    let mut settings = Settings::read(file).map_err(|error| wrong_settings(error.0))?;
     check_address(&settings, headers)?;
     if only(headers, OWN_PAGE).is_none() {
         return Err(wrong(format!("the header {OWN_PAGE} is missing: load the page again")));
     }
 
-    let roles = settings.staff.remove(subject).unwrap_or_default();
+    let Rights { roles, acts_for } = settings.staff.remove(subject).unwrap_or_default();
     if roles.is_empty() {
         let mut failure =
             Failure::new(StatusCode::FORBIDDEN, FailureClass::Unlisted, "this person has no role");
         failure.0.subject = Some(subject.to_owned());
         return Err(failure);
     }
-    Ok(Staff { subject: subject.to_owned(), roles, demo: false })
+    Ok((Staff { subject: subject.to_owned(), roles, demo: false }, acts_for))
 }
 
 /// Refuses a request or passes it on, and logs what fails.
-pub(super) async fn admit(State(console): Shared, request: Request, next: Next) -> Response {
-    let subject = match console.login {
+pub(super) async fn admit(State(entrance): State<Arc<Entrance>>, request: Request, next: Next) -> Response {
+    let subject = match *entrance.whole.login {
         Login::Proxy(_) => only(request.headers(), USER).filter(|user| is_subject(user)),
         Login::Demo { .. } => Some(DEMO),
     };
@@ -162,19 +201,16 @@ pub(super) async fn admit(State(console): Shared, request: Request, next: Next) 
     let Some(route) = request.uri().path().strip_prefix("/api/") else { return next.run(request).await };
     let route = LOGGED.into_iter().find(|known| *known == route).unwrap_or("another");
 
-    let response = call(&console, &subject, request, next).await.unwrap_or_else(Failure::into_response);
+    let response = call(&entrance, &subject, request, next).await.unwrap_or_else(Failure::into_response);
     if let Some(Failure(problem)) = response.extensions().get() {
-        log(&console, &subject, route, problem);
+        log(&entrance, &subject, route, problem);
     }
     response
 }
 
-async fn call(console: &Console, subject: &str, request: Request, next: Next) -> Result<Response, Failure> {
+async fn call(entrance: &Entrance, subject: &str, request: Request, next: Next) -> Result<Response, Failure> {
     let (mut head, body) = request.into_parts();
-    let staff = match &console.login {
-        Login::Proxy(file) => listed(file, subject, &head.headers),
-        Login::Demo { .. } => Ok(Staff::demo()),
-    };
+    let identified = entrance.identify(subject, &head.headers);
 
     let path = head.uri.path();
     let rate = if WRITES.iter().any(|write| path.starts_with(write)) { Rate::WRITES } else { Rate::READS };
@@ -184,10 +220,14 @@ async fn call(console: &Console, subject: &str, request: Request, next: Next) ->
 
     let too_many =
         || Failure::new(StatusCode::TOO_MANY_REQUESTS, FailureClass::Rate, "too many calls: wait a minute");
-    let room = console.limits.take(staff.is_ok().then_some(subject), rate, Instant::now());
+    let room = entrance.limits.take(identified.is_ok().then_some(subject), rate, Instant::now());
     let entered = room.ok_or_else(too_many).and_then(|room| {
-        head.extensions.insert(staff?);
-        let charge = room.enter(&console.room, body_bytes).ok_or_else(too_many)?;
+        let (staff, console) = identified?;
+        head.extensions.insert(staff);
+        head.extensions.insert(Arc::new(console.api.clone()));
+        head.extensions.insert(Arc::new(console));
+
+        let charge = room.enter(&entrance.room, body_bytes).ok_or_else(too_many)?;
         Ok((room, charge))
     });
     let (room, _charge) = match entered {
@@ -200,7 +240,7 @@ async fn call(console: &Console, subject: &str, request: Request, next: Next) ->
     };
 
     let body = to_bytes(body, BODY_BYTES_MAX).await.map_err(|_| too_large())?;
-    let turn = room.take_turn(&console.room, is_report).await?;
+    let turn = room.take_turn(&entrance.room, is_report).await?;
     let response = next.run(Request::from_parts(head, Body::from(body))).await;
     Ok(turn.end_with(response))
 }
@@ -224,13 +264,13 @@ fn too_large() -> Failure {
     Failure::new(StatusCode::PAYLOAD_TOO_LARGE, FailureClass::Request, what)
 }
 
-fn log(console: &Console, subject: &str, route: &str, problem: &Problem) {
+fn log(entrance: &Entrance, subject: &str, route: &str, problem: &Problem) {
     let Problem { class, code, reason, recorded, message, .. } = problem;
 
     let is_for_operator = match class {
         // Pages ask for many things that do not exist, and calls beyond the rate would fill the log.
         FailureClass::NotFound => return,
-        FailureClass::Rate if !console.limits.is_log_due(Instant::now()) => return,
+        FailureClass::Rate if !entrance.limits.is_log_due(Instant::now()) => return,
         FailureClass::Settings
         | FailureClass::Request
         | FailureClass::Unavailable
@@ -241,7 +281,7 @@ fn log(console: &Console, subject: &str, route: &str, problem: &Problem) {
     };
     let detail = is_for_operator.then_some(message.as_str());
 
-    let tag = console.logged(subject);
+    let tag = entrance.whole.logged(subject);
     let recorded = recorded.map(tracing::field::debug);
     tracing::warn!(%tag, route, class = name(class), code = name(code), reason, recorded, detail, "refused");
 }
@@ -265,6 +305,8 @@ mod tests {
             origin: ADDRESS.to_owned(),
             keys: "keys".into(),
             subject_keys: None,
+            second_person: None,
+            pending: "pending".into(),
             staff: [].into(),
         };
         let mut headers = HeaderMap::new();

@@ -6,7 +6,6 @@
 use std::sync::Arc;
 
 use axum::Extension;
-use axum::extract::State;
 use axum::response::Response;
 use bytes::Bytes;
 use muniment_client::{Batch, Class, Client, Error};
@@ -19,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::access::Staff;
 use super::other_change::explain;
 use super::write::Write;
-use super::{Console, Shared};
+use super::{Console, Shared, second_person};
 use crate::api::respond;
 use crate::failure::{Code, Failure, Recorded, invalid};
 
@@ -32,12 +31,20 @@ struct Request {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 pub(crate) struct ConfirmedJson {
-    /// One for each record.
+    /// One for each record, unless it waits.
     leaves: Vec<u64>,
+    /// Whether nothing is recorded until a second person confirms it.
+    waits: bool,
+}
+
+/// What a confirmation has achieved.
+pub(super) enum Confirmed {
+    Recorded(Vec<u64>),
+    Waits,
 }
 
 pub(super) async fn confirm(
-    State(console): Shared,
+    Extension(console): Shared,
     Extension(staff): Extension<Staff>,
     body: Bytes,
 ) -> Result<Response, Failure> {
@@ -48,17 +55,20 @@ pub(super) async fn confirm(
 
     // In a task of its own, a write is finished and logged even if the browser goes away.
     let written = tokio::spawn(record_and_log(console, staff, write)).await;
-    let leaves = written.map_err(|error| Failure::from(error).with_recorded(Recorded::Unknown))??;
-    respond(&ConfirmedJson { leaves })
+    respond(&match written.map_err(|error| Failure::from(error).with_recorded(Recorded::Unknown))?? {
+        Confirmed::Recorded(leaves) => ConfirmedJson { leaves, waits: false },
+        Confirmed::Waits => ConfirmedJson { leaves: Vec::new(), waits: true },
+    })
 }
 
-async fn record_and_log(console: Arc<Console>, staff: Staff, write: Write) -> Result<Vec<u64>, Failure> {
-    let result = Box::pin(record(&console, &write)).await;
+async fn record_and_log(console: Arc<Console>, staff: Staff, write: Write) -> Result<Confirmed, Failure> {
+    let result = Box::pin(record_or_hold(&console, &staff, &write)).await;
 
     let tag = console.logged(&staff.subject);
     let route = &write.route;
     match &result {
-        Ok(leaves) => tracing::info!(%tag, route, ?leaves, "recorded"),
+        Ok(Confirmed::Recorded(leaves)) => tracing::info!(%tag, route, ?leaves, "recorded"),
+        Ok(Confirmed::Waits) => tracing::info!(%tag, route, "waits for a second person"),
         Err(Failure(problem)) if matches!(problem.recorded, Some(Recorded::Unknown | Recorded::Partly)) => {
             tracing::warn!(%tag, route, leaves = ?problem.leaves, "not known to be recorded in full");
         }
@@ -67,7 +77,27 @@ async fn record_and_log(console: Arc<Console>, staff: Staff, write: Write) -> Re
     result
 }
 
-async fn record(console: &Console, write: &Write) -> Result<Vec<u64>, Failure> {
+async fn record_or_hold(console: &Console, staff: &Staff, write: &Write) -> Result<Confirmed, Failure> {
+    if let Some(id) = &write.releases {
+        return Box::pin(second_person::release(console, staff, write, id)).await.map(Confirmed::Recorded);
+    }
+    match Box::pin(second_person::hold(console, staff, write)).await? {
+        Some(confirmed) => Ok(confirmed),
+        None => Box::pin(record(console, write)).await.map(Confirmed::Recorded),
+    }
+}
+
+/// The leaves of a write, if an earlier confirmation has recorded it in full.
+pub(super) async fn recorded(console: &Console, write: &Write) -> Result<Option<Vec<u64>>, Failure> {
+    let client = &console.api.client;
+    let digests = write.batch(client.trust().suite).digests;
+
+    let mut leaves = vec![None; digests.len()];
+    Box::pin(look_up(client, &digests, &mut leaves)).await?;
+    Ok(leaves.into_iter().collect())
+}
+
+pub(super) async fn record(console: &Console, write: &Write) -> Result<Vec<u64>, Failure> {
     let client = &console.api.client;
     let batch = write.batch(client.trust().suite);
     let records = write.records()?;

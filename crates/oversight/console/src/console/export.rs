@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use axum::Extension;
 use axum::body::Body;
-use axum::extract::State;
 use axum::http::header;
 use axum::response::Response;
 use base64::Engine as _;
@@ -55,7 +54,7 @@ struct Exported {
 }
 
 pub(super) async fn export(
-    State(console): Shared,
+    Extension(console): Shared,
     Extension(staff): Extension<Staff>,
     body: Bytes,
 ) -> Result<Response, Failure> {

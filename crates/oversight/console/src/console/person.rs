@@ -7,15 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use axum::Extension;
-use axum::extract::State;
 use axum::response::Response;
 use bytes::Bytes;
 use muniment_core::identifier::Identifier;
 use muniment_core::tag::{Person, TagKeys};
-use muniment_findings::citizen::{Counts, RESIDENT_SCHEME, Usage, Use};
+use muniment_findings::citizen::{Counts, Lookup, RESIDENT_SCHEME, Use};
 use muniment_findings::json::FindingJson;
 use muniment_findings::{Finding, RefusalCode};
-use muniment_io::tag_keys;
+use muniment_io::{now, tag_keys};
 use muniment_reader::act::Consent;
 use muniment_reader::words::kind_name;
 use muniment_reader::{Ledger, Proof};
@@ -23,6 +22,7 @@ use muniment_sharing::Sharing;
 use serde::{Deserialize, Serialize};
 
 use super::access::Staff;
+use super::actor::actor;
 use super::settings::{Role, Settings};
 use super::{Console, Login, Shared};
 use crate::Error;
@@ -47,7 +47,7 @@ pub(crate) struct UsageJson<'a> {
 }
 
 pub(super) async fn uses(
-    State(console): Shared,
+    Extension(console): Shared,
     Extension(staff): Extension<Staff>,
     body: Bytes,
 ) -> Result<Response, Failure> {
@@ -62,12 +62,15 @@ pub(super) async fn uses(
         .tags(&person)
         .map_err(|error| Failure::refused(RefusalCode::NoSubjectKeys, error.to_string()))?;
     let years: BTreeSet<u16> = tags.iter().map(|(year, _)| year.get()).collect();
-    let tags: Vec<Vec<u8>> = tags.iter().map(|(_, tag)| tag.to_vec()).collect();
+
+    let at = now();
+    let actor = actor(console.tag_for_record(&staff.subject, at)?);
+    let lookup = Lookup { keys: &keys, person: &person, actor, at };
 
     tracing::info!(tag = %console.logged(&staff.subject), "looked up a person");
     let ledger =
         Ledger { client: &console.private_client, freshness: console.api.freshness, proof: Proof::OwnBureau };
-    let usage = Box::pin(Usage::read(&ledger, &keys, &tags)).await?;
+    let usage = Box::pin(lookup.record_and_search(&ledger)).await?;
 
     let sharing = Box::pin(Sharing::open(ledger.client, ledger.freshness)).await?;
     let titles = titles(&sharing, &usage.uses).await?;
@@ -156,7 +159,7 @@ impl<'a> UseJson<'a> {
 impl Console {
     /// The keys are read each time, so that a new or a destroyed one needs no restart.
     fn subject_keys(&self) -> Result<TagKeys, Error> {
-        let dir: Option<PathBuf> = match &self.login {
+        let dir: Option<PathBuf> = match &*self.login {
             Login::Proxy(file) => Settings::read(file)?.subject_keys,
             Login::Demo { subject_keys, .. } => subject_keys.clone(),
         };

@@ -1,15 +1,12 @@
 //! The first step of every write: build its records, and show them to the person.
 
-use std::sync::Arc;
-
-use axum::extract::State;
 use axum::response::Response;
 use axum::routing::post;
 use axum::{Extension, Router};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use muniment_client::Error;
+use muniment_client::{Batch, Error};
 use muniment_core::v1::{Record, Time};
 use muniment_core::{LeafIndex, Reason};
 use muniment_findings::RefusalCode;
@@ -88,7 +85,7 @@ enum ShownWarningCode {
 
 /// What a write would record.
 pub(super) struct Plan {
-    /// Without an actor or a time.
+    /// Without an actor. They get the time of the review.
     pub(super) records: Vec<Record>,
     /// How many findings, records or grants it is about.
     pub(super) covers: usize,
@@ -112,12 +109,12 @@ impl Plan {
     }
 }
 
-pub(super) fn route<A: Action>() -> Router<Arc<Console>> {
+pub(super) fn route<A: Action>() -> Router {
     Router::new().route(&format!("/api/prepare/{}", A::ROUTE), post(prepare::<A>))
 }
 
 async fn prepare<A: Action>(
-    State(console): Shared,
+    Extension(console): Shared,
     Extension(staff): Extension<Staff>,
     body: Bytes,
 ) -> Result<Response, Failure> {
@@ -136,24 +133,22 @@ async fn prepare<A: Action>(
     }
 
     let at = now();
-    let tag =
-        console.tag(&staff.subject, at).map_err(|error| Failure::refused(Code::NoKey, error.to_string()))?;
+    let drafted_ms = records.first().and_then(|record| record.occurred_at).map_or(at.0, |time| time.from_ms);
+    let tag = console.tag_for_record(&staff.subject, at)?;
     let complete = |record| Record { actor: Some(actor(tag)), occurred_at: Some(Time::at(at)), ..record };
     let batch = console.api.client.prepare_batch(records.into_iter().map(complete)).map_err(refusal)?;
 
-    let id = Write::new(A::ROLE, A::ROUTE, read_point, &batch).to_id(&console.keys()?, &staff.subject, at)?;
+    let write = Write::new(A::ROLE, A::ROUTE, read_point, &batch).drafted_at(drafted_ms);
+    let id = write.to_id(&console.keys()?, &staff.subject, at)?;
     if id.len() > ID_BYTES_MAX {
         return Err(too_many());
     }
 
     let notes = notes.into_iter().filter(|(_, leaves)| !leaves.is_empty());
     respond_sorted(&PreparedJson {
-        id,
-        records: batch.records.iter().map(|record| STANDARD.encode(&record.bytes)).collect(),
         covers,
-        readers,
         notes: notes.map(|(code, leaves)| NoteJson { code, leaves: numbers(&leaves) }).collect(),
-        warnings: warnings.into_iter().map(WarningJson::of).collect(),
+        ..PreparedJson::new(id, &batch, readers, warnings)
     })
 }
 
@@ -168,6 +163,20 @@ pub(crate) struct PreparedJson {
     readers: Readers,
     notes: Vec<NoteJson>,
     warnings: Vec<WarningJson>,
+}
+
+impl PreparedJson {
+    /// The review of a write about one thing.
+    pub(super) fn new(id: String, batch: &Batch, readers: Readers, warnings: Vec<Warning>) -> Self {
+        Self {
+            id,
+            records: batch.records.iter().map(|record| STANDARD.encode(&record.bytes)).collect(),
+            covers: 1,
+            readers,
+            notes: Vec::new(),
+            warnings: warnings.into_iter().map(WarningJson::of).collect(),
+        }
+    }
 }
 
 #[derive(Serialize)]

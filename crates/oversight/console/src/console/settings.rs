@@ -4,15 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use muniment_core::ActsFor;
+use muniment_core::acts_for::ENTRIES_MAX;
 use muniment_io::{UsageError, read_small_text};
 use serde::{Deserialize, Serialize};
 use toml::Spanned;
 
 /// The longest subject that OpenID Connect allows, in bytes.
 pub(super) const SUBJECT_BYTES_MAX: usize = 255;
-const FORMAT: &str = "the keys are contexts, context, socket, address, keys and subject_keys. Below [staff], list each subject \
-    once, as \"SUBJECT\" = [\"responder\"]. The roles are reader, responder, grantor, supervisor, exporter, applicant, approver and \
-    enquirer";
+const FORMAT: &str = "the keys are contexts, context, socket, address, keys, subject_keys, pending, and \
+    second_person, which is \"all\" or \"personal-data\". Below [staff], list each subject once, as \"SUBJECT\" = \
+    [\"responder\"] or as \"SUBJECT\" = { roles = [\"responder\"], acts_for = [\"org:NAME\"] }. The roles are reader, \
+    responder, grantor, supervisor, exporter, applicant, approver and enquirer";
 
 /// What a person may do. Every role reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
@@ -45,6 +48,47 @@ impl Role {
     ];
 }
 
+/// Which grants, approvals and amendments need a second person.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum SecondPerson {
+    All,
+    PersonalData,
+}
+
+/// What one person may do, and for whom.
+#[derive(Default, PartialEq, Eq)]
+pub(super) struct Rights {
+    pub(super) roles: BTreeSet<Role>,
+    /// Without a scope, the person acts for all that the console's certificate does.
+    pub(super) acts_for: Option<ActsFor>,
+}
+
+/// [`Rights`], as the file has them.
+#[derive(Deserialize)]
+#[serde(untagged, deny_unknown_fields)]
+enum ListedRights {
+    Unscoped(BTreeSet<Role>),
+    Scoped { roles: BTreeSet<Role>, acts_for: Vec<String> },
+}
+
+impl ListedRights {
+    fn check(self) -> Result<Rights, String> {
+        match self {
+            Self::Unscoped(roles) => Ok(Rights { roles, acts_for: None }),
+            Self::Scoped { roles, .. } if roles.contains(&Role::Supervisor) => {
+                Err("a supervisor acts for the whole bureau: remove that role, or the scope".to_owned())
+            }
+            Self::Scoped { roles, acts_for } => {
+                let why = format!(
+                    "acts_for has 1 to {ENTRIES_MAX} party names or prefixes, such as org:health or org:health-*"
+                );
+                Ok(Rights { roles, acts_for: Some(ActsFor::new(acts_for).map_err(|_| why)?) })
+            }
+        }
+    }
+}
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -54,8 +98,10 @@ struct File {
     address: Option<Spanned<String>>,
     keys: Option<PathBuf>,
     subject_keys: Option<PathBuf>,
+    second_person: Option<SecondPerson>,
+    pending: Option<PathBuf>,
     #[serde(default)]
-    staff: BTreeMap<Spanned<String>, BTreeSet<Role>>,
+    staff: BTreeMap<Spanned<String>, ListedRights>,
 }
 
 /// A console's settings. Paths in the file are relative to it.
@@ -72,8 +118,11 @@ pub struct Settings {
     pub(super) keys: PathBuf,
     /// The keys of citizens' tags.
     pub(super) subject_keys: Option<PathBuf>,
+    pub(super) second_person: Option<SecondPerson>,
+    /// The directory of the writes that wait for a second person.
+    pub(super) pending: PathBuf,
     /// Former staff have no roles.
-    pub(super) staff: BTreeMap<String, BTreeSet<Role>>,
+    pub(super) staff: BTreeMap<String, Rights>,
 }
 
 impl Settings {
@@ -100,6 +149,12 @@ impl Settings {
             return Err(at(subject.span(), &why));
         }
 
+        let mut staff = BTreeMap::new();
+        for (subject, listed) in file.staff {
+            let rights = listed.check().map_err(|why| at(subject.span(), &why))?;
+            staff.insert(subject.into_inner(), rights);
+        }
+
         let missing = |key: &str| format!("`{key}` is missing: put it above [staff]");
         let address = file.address.ok_or_else(|| missing("address"))?;
         let why = "the address is https://HOST or https://HOST:PORT, in ASCII and without a path. Only a loopback \
@@ -111,7 +166,9 @@ impl Settings {
             origin: origin(address.get_ref()).ok_or_else(|| at(address.span(), why))?,
             keys: dir.join(file.keys.ok_or_else(|| missing("keys"))?),
             subject_keys: file.subject_keys.map(|keys| dir.join(keys)),
-            staff: file.staff.into_iter().map(|(subject, roles)| (subject.into_inner(), roles)).collect(),
+            second_person: file.second_person,
+            pending: dir.join(file.pending.as_deref().unwrap_or(Path::new("pending"))),
+            staff,
         })
     }
 
@@ -196,6 +253,25 @@ mod tests {
     }
 
     #[test]
+    fn a_mistake_in_a_scope_never_leaves_the_person_without_one() {
+        let with = |rights: &str| parse(&TEXT.replace(r#"["responder"]"#, rights));
+
+        let scoped = with("{ roles = ['responder'], acts_for = ['org:health'] }").unwrap();
+        assert_eq!(scoped.staff["Li-7"].acts_for, ActsFor::new(["org:health"]).ok());
+
+        for wrong in [
+            "{ roles = ['responder'] }",
+            "{ roles = ['responder'], acts-for = ['org:health'] }",
+            "{ roles = ['responder'], acts_for = [] }",
+            "{ roles = ['responder'], acts_for = ['Li-7'] }",
+            "{ roles = ['supervisor'], acts_for = ['org:health'] }",
+        ] {
+            let error = with(wrong).err().unwrap();
+            assert!(error.starts_with("line 5 ") && !error.contains("Li-7"), "{wrong}: {error}");
+        }
+    }
+
+    #[test]
     fn an_address_is_written_as_a_browser_does() {
         assert_eq!(origin("https://[2001:DB8:0::1]:8443").unwrap(), "https://[2001:db8::1]:8443");
         assert_eq!(origin("http://localhost:80").unwrap(), "http://localhost");
@@ -215,7 +291,7 @@ mod tests {
             let text: String = TEXT.chars().take(at).chain(put.chars()).chain(TEXT.chars().skip(at + cut)).collect();
             match parse(&text) {
                 Ok(settings) => {
-                    prop_assert!(settings.staff.values().flatten().all(|role| *role == Role::Responder));
+                    prop_assert!(settings.staff.values().flat_map(|rights| &rights.roles).all(|role| *role == Role::Responder));
                     prop_assert_eq!(origin(&settings.origin), Some(settings.origin));
                 }
                 Err(error) => prop_assert!(!error.contains("i-7"), "{}", error),

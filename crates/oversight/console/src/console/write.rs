@@ -25,11 +25,16 @@ use crate::Error;
 use crate::failure::{Code, Failure};
 
 /// The records of one write, under one request ID.
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Write {
     pub(super) role: Role,
     pub(super) route: String,
     pub(super) read_point: ReadPoint,
+    /// The time that "now" stood for in its terms.
+    #[serde(default)]
+    pub(super) drafted_ms: u64,
+    /// The pending write of which it is the second confirmation.
+    pub(super) releases: Option<String>,
     request_id: [u8; 16],
     /// Each record's blind and bytes.
     records: Vec<([u8; 16], Vec<u8>)>,
@@ -42,9 +47,19 @@ impl Write {
             role,
             route: route.to_owned(),
             read_point,
+            drafted_ms: 0,
+            releases: None,
             request_id: read_point.condition(batch.request_id).0,
             records: batch.records.iter().map(|record| (record.blind.0, record.bytes.to_vec())).collect(),
         }
+    }
+
+    pub(super) fn drafted_at(self, drafted_ms: u64) -> Self {
+        Self { drafted_ms, ..self }
+    }
+
+    pub(super) fn releasing(self, pending: String) -> Self {
+        Self { releases: Some(pending), ..self }
     }
 
     pub(super) fn batch(&self, suite: Suite) -> Batch {

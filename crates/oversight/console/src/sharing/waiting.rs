@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::State;
+use axum::Extension;
 use axum::response::Response;
 use bytes::Bytes;
 use muniment_core::{BureauNumber, UnixMillis};
@@ -78,7 +78,7 @@ pub(crate) struct Waiting {
 }
 
 /// What waits for the console's own bureau.
-pub(super) async fn waiting(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(super) async fn waiting(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let (_, sharing) = open(&api, &body).await?;
 
     let mut rows = AgendaRows::new(&sharing);
@@ -95,7 +95,7 @@ struct RepliesRequest {
 }
 
 /// The owed and the late replies of one bureau or of all, with those to cases.
-pub(super) async fn replies(State(api): Shared, body: Bytes) -> Result<Response, Failure> {
+pub(super) async fn replies(Extension(api): Shared, body: Bytes) -> Result<Response, Failure> {
     let request: RepliesRequest = serde_json::from_slice(&body).map_err(invalid)?;
     let sharing = api.sharing().await?;
     let selection = ReplySelection::of_period(
