@@ -69,12 +69,16 @@ fn lists_stores_reports_and_packages_have_nothing_of_a_sibling() {
     output("health", &format!("evidence export siblings --leaf {siblings}"));
     output("hefei", "evidence export whole --consumer hefei");
 
-    let shown = |package: &str| output("health", &format!("verify {package} -o json"));
+    let dir = &departments.ledger.dir;
+    let shown = |package: &str| {
+        output("health", &format!("verify {package} --trust trust.json --report {package}.html"));
+        fs::read_to_string(dir.join(format!("{package}.html"))).unwrap()
+    };
+    let own = shown("own");
     assert!(shown("whole").contains(MARKER));
-    assert!(shown("own").contains("vaccine") && !shown("own").contains(MARKER));
+    assert!(own.contains("vaccine") && !own.contains(MARKER));
     assert!(!shown("siblings").contains(MARKER));
 
-    let dir = &departments.ledger.dir;
     assert!(has_marker(&dir.join("hefei-store")) && !has_marker(&dir.join("health-store")));
 
     output("health", "finding deny --all --text Mistaken --no-store");

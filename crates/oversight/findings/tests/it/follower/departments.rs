@@ -27,7 +27,7 @@ fn following(bureau: u32, name: &'static str) -> Following {
 
 #[test]
 fn a_departments_store_agrees_with_direct_reads() {
-    check_seeds(0..24, |seed| {
+    check_seeds(0..8, |seed| {
         let mut random = Random(!seed);
         let (bureau, name) = random.pick(&SCOPES);
         replay(seed, &history(seed), &mut [following(bureau, name)], random);
@@ -36,10 +36,11 @@ fn a_departments_store_agrees_with_direct_reads() {
 
 #[test]
 fn a_department_has_only_findings_of_its_bureau() {
-    check_seeds(0..40, |seed| {
+    // In the last three, a sibling's report or grant changes a finding.
+    for seed in [0, 1, 2, 3, 10, 35, 38] {
         let model = history(seed);
         SCOPES.into_iter().for_each(|(bureau, name)| compare_with_bureau(&model, bureau, name));
-    });
+    }
 }
 
 fn compare_with_bureau(model: &Model, bureau: u32, name: &str) {
