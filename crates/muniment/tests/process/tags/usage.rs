@@ -131,7 +131,7 @@ fn usage_lists_each_use_of_a_persons_data_once() {
         .expect_code(0);
     let found = usage(&ledger, "hefei", PERSON);
     let calls = metrics(&ledger.dir.join("bozhou/munimentd.toml"));
-    assert!(calls.contains("\"Submit\"") && !calls.contains("\"Query\""), "{calls}");
+    assert!(calls.contains("\"SubmitEach\"") && !calls.contains("\"Query\""), "{calls}");
     assert_eq!(
         (column(&found["uses"], "leaf"), &found["complete"]),
         (json!(expected), &json!(false)),
