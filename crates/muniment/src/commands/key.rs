@@ -193,6 +193,11 @@ fn locate(
     let domain = &certificate.trust_domain;
     let refusal = if *domain != own {
         format!("{name} belongs to {domain}, not to {own}: use that bureau's administrator's context")
+    } else if let Some(scope) = &certificate.acts_for {
+        format!(
+            "{name} acts only for {scope}, but a bound key could sign any record of its bureau: call your own \
+             bureau's member or replicas"
+        )
     } else if matches!(certificate.role(), Role::Staff | Role::SingleJob) {
         format!(
             "{name} is limited to one job, but a dishonest member would let a bound key sign any record: call your \

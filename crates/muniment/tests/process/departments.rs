@@ -1,5 +1,8 @@
 //! A ledger in which Hefei has two departments, each with a certificate that acts only for it.
 
+mod logs;
+mod sharing;
+
 use std::fs;
 use std::process::Command;
 

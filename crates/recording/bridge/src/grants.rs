@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_client::Client;
-use muniment_core::{BureauNumber, Kind, Nature};
-use muniment_import::{GRANT_KINDS, GrantList, Owners, query_grants, read_rules};
+use muniment_core::{ActsFor, BureauNumber, Kind, Nature};
+use muniment_import::{GRANT_KINDS, GrantList, Parties, query_grants, read_rules};
 use muniment_log_parser::Import;
 use muniment_proto::header::Freshness;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -22,8 +22,9 @@ pub(crate) struct Grants {
     latest: watch::Receiver<Option<Arc<Import>>>,
     requests: mpsc::UnboundedSender<Reply>,
     /// Which bureau owns each name. It is read only if a mapping cites grants or a check has tables.
-    owners: watch::Receiver<Option<Owners>>,
+    owners: watch::Receiver<Option<Parties>>,
     pub(crate) bureau: BureauNumber,
+    acts_for: Option<ActsFor>,
 }
 
 struct Refresher {
@@ -37,7 +38,7 @@ struct Refresher {
     /// The number of governance records when the list was started, and the grants read since. A new
     /// governance record starts the list again.
     listed: (u64, GrantList),
-    owners: watch::Sender<Option<Owners>>,
+    owners: watch::Sender<Option<Parties>>,
 }
 
 impl Grants {
@@ -47,7 +48,13 @@ impl Grants {
         let (requests, queue) = mpsc::unbounded_channel();
         let (owners, known) = watch::channel(None);
         (
-            Self { latest, requests, owners: known, bureau: base.submitter },
+            Self {
+                latest,
+                requests,
+                owners: known,
+                bureau: base.submitter,
+                acts_for: client.acts_for().cloned(),
+            },
             Refresher { client, base, needs_grants, loaded: None, listed: Default::default(), owners }
                 .run(publish, queue),
         )
@@ -57,10 +64,16 @@ impl Grants {
         self.owners.borrow().is_some()
     }
 
-    /// If this bureau does not own the name `provider`, returns a message with the consequence and remedy.
+    /// If this context does not own the name `provider`, returns a message with the consequence and remedy.
     pub(crate) fn foreign(&self, provider: &str) -> Option<&'static str> {
-        match self.owners.borrow().as_ref()?.owner(provider) {
-            Some(owner) if owner == self.bureau => None,
+        let owners = self.owners.borrow();
+        let parties = owners.as_ref()?;
+
+        match parties.owner(provider) {
+            _ if parties.is_own(self.bureau, self.acts_for.as_ref(), provider) => None,
+            Some(owner) if owner == self.bureau => Some(
+                "the provider is outside the certificate's scope, so its reports are rejected: give the source that department's `context`",
+            ),
             Some(_) => Some(
                 "another bureau owns the provider, so these reports count for nothing: give the source that bureau's `context`",
             ),
@@ -143,7 +156,7 @@ impl Refresher {
         let mut import = self.base.clone();
         read_rules(&self.client, &mut import).await?;
         if self.needs_grants && leaves > 0 {
-            let owners = Owners::new(&self.client.parties(Freshness::Linearizable).await?.bureaus);
+            let owners = Parties::of_list(self.client.parties(Freshness::Linearizable).await?);
             // Names and roles decide which of the earlier records this bureau may read and cite.
             if self.listed.0 != governance {
                 self.listed = (governance, GrantList::default());

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 
 use muniment_client::{Batch, Client, Error, Prepared, Submitted};
 use muniment_core::{Reason, TreeSize, record};
-use muniment_import::{Identity, ImportKey, ImportLock, Quotas, Reading};
+use muniment_import::{Identity, ImportKey, ImportLock, Quotas, Reading, is_out_of_scope};
 use muniment_log_parser::Allowance;
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
@@ -70,10 +70,11 @@ fn bytes(entries: &[Entry]) -> usize {
 /// Whether an error is the fault of a record, and not of the bureau, the bridge or the ledger.
 fn is_bad_record(error: &Error) -> bool {
     use Reason::{DecisionRefused, InvalidIdentifier, InvalidRecord, PersonalData, RecordTooLarge};
-    matches!(
+    let is_invalid = matches!(
         error.reason(),
         Some(InvalidRecord | InvalidIdentifier | PersonalData | RecordTooLarge | DecisionRefused)
-    )
+    );
+    is_invalid || is_out_of_scope(error)
 }
 
 /// The outcome for a row that repeats a recorded event but names a person that the record lacks. It is

@@ -1,7 +1,7 @@
 //! A table on disk that follows a bureau's records, so that each is read from the ledger once.
 //!
 //! It has only what the ledger listed. It is rebuilt if it is missing or damaged, was made for another key,
-//! bureau or ledger, or has leaves that the ledger has lost.
+//! bureau, scope or ledger, or has leaves that the ledger has lost.
 
 use std::io;
 use std::path::PathBuf;
@@ -12,6 +12,7 @@ use muniment_core::{BureauNumber, Kind, LeafIndex};
 use muniment_proto::v1::RecordFilter;
 
 use crate::ImportError;
+use crate::department::Department;
 use crate::error::During as _;
 use crate::key::{ImportKey, Name};
 use crate::tally::Tally;
@@ -26,18 +27,22 @@ const UNSAVED_RECORDS_MAX: u64 = 1 << 20;
 pub(crate) struct Cache {
     pub(crate) dir: PathBuf,
     pub(crate) file_name: &'static str,
-    /// Identifies everything but the records that the table's content depends on.
+    /// Identifies everything but the records and `department` that the table's content depends on.
     pub(crate) mark: Name,
+    pub(crate) department: Option<Department>,
     pub(crate) key: ImportKey,
     pub(crate) filter: RecordFilter,
     /// The kinds of which this import needs every record.
     pub(crate) needed_kinds: Vec<Kind>,
 }
 
-/// Identifies a combination of import key, bureau and ledger. State files store it, so that a file written
-/// for another combination is not used.
+/// Identifies a combination of import key, bureau, scope and ledger. State files store it, so that a file
+/// written for another combination is not used.
 pub(crate) fn mark(client: &Client, bureau: BureauNumber, key: &ImportKey) -> Name {
-    key.name(b"known", &[&client.trust().ledger_id.0[..], &bureau.0.to_be_bytes()].concat())
+    let department = client.department_name().zip(client.acts_for());
+    let scope = department.map(|(name, scope)| format!("{name}/{}", scope.encode())).unwrap_or_default();
+
+    key.name(b"known", &[&client.trust().ledger_id.0[..], &bureau.0.to_be_bytes(), scope.as_bytes()].concat())
 }
 
 impl Cache {
@@ -73,6 +78,8 @@ impl Cache {
             let position = last_read.insert(Tip { leaf: found.leaf, stub: found.stub });
             if found.record.is_none() {
                 table.set(&self.withheld(found.stub.kind), [1; N]).during(|| self.using())?;
+            } else if self.department.is_some() {
+                table.set(&self.readable(found.stub.kind), [1; N]).during(|| self.using())?;
             }
             add(found, &mut table).during(|| self.using())?;
 
@@ -104,7 +111,7 @@ impl Cache {
 
     /// Returns the stored table if it is valid, or else an empty one, with the first leaf that it lacks.
     async fn open<const N: usize>(&self, client: &Client) -> Result<(Tally<N>, LeafIndex), ImportError> {
-        let stored = Tally::open(&self.path(), &self.dir, &self.mark).during(|| self.using())?;
+        let stored = Tally::open(&self.path(), &self.dir, &self.full_mark()).during(|| self.using())?;
 
         if let Some((table, next)) = stored
             && let Some(last) = Tip::at(client, LeafIndex(next.saturating_sub(1))).await?
@@ -119,11 +126,17 @@ impl Cache {
 
     /// Whether a table can be continued, given what the ledger now has at the table's last leaf.
     fn is_valid<const N: usize>(&self, table: &Tally<N>, last: &Tip) -> io::Result<bool> {
-        // A certificate with fewer rights may have filled the table.
+        let mut has_withheld = false;
+        let mut has_readable = false;
         for kind in &self.needed_kinds {
-            if table.get(&self.withheld(kind.number()))? != [0; N] {
-                return Ok(false);
-            }
+            has_withheld |= table.get(&self.withheld(kind.number()))? != [0; N];
+            has_readable |= table.get(&self.readable(kind.number()))? != [0; N];
+        }
+
+        // A certificate with fewer rights may have filled the table. Its siblings' records are always withheld
+        // from a department, but one that it could read shows that its role was not the reason.
+        if has_withheld && !has_readable {
+            return Ok(false);
         }
 
         // A ledger that was restored from a backup has another leaf there, and lacks records of the table.
@@ -132,7 +145,17 @@ impl Cache {
 
     fn save<const N: usize>(&self, table: &mut Tally<N>, last: &Tip) -> io::Result<()> {
         table.set(&self.read_up_to(last), [1; N]).during(|| self.using())?;
-        table.finish(&self.mark, last.size().0).during(|| self.using())
+        table.finish(&self.full_mark(), last.size().0).during(|| self.using())
+    }
+
+    fn full_mark(&self) -> Name {
+        let Some(department) = &self.department else { return self.mark };
+        self.key.name(b"view", &[&self.mark[..], &department.view].concat())
+    }
+
+    /// The name that marks a kind of which a department has read a record.
+    fn readable(&self, kind: u8) -> Name {
+        self.key.name(b"readable kind", &[kind])
     }
 
     /// The name that marks a leaf as the last one read.

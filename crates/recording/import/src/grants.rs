@@ -15,7 +15,7 @@ use muniment_proto::v1::RecordFilter;
 pub use self::listed::GrantList;
 use self::listed::Listed;
 use crate::cache::PAGE_SIZE;
-use crate::{ImportError, Owners};
+use crate::{ImportError, Parties};
 
 /// The kinds of record that grant or change an authorisation.
 pub const GRANT_KINDS: [Kind; 5] = [
@@ -43,17 +43,17 @@ pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Erro
 ///
 /// # Errors
 /// A failed call, or [`ImportError::Unusable`] if there are none: every row would be flagged permanently.
-pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) -> Result<(), ImportError> {
+pub async fn read_grants(client: &Client, parties: &Parties, import: &mut Import) -> Result<(), ImportError> {
     let filter = Some(RecordFilter { kinds: kind_numbers(), ..RecordFilter::default() });
     let records = client.list(ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() });
     let mut records = Box::pin(records);
 
     let mut list = GrantList::default();
     while let Some(found) = records.try_next().await? {
-        list.add(found, owners, import.submitter);
+        list.add(found, &parties.owners, import.submitter);
     }
 
-    admit(client, owners, &mut list, import).await?;
+    admit(client, parties, &mut list, import).await?;
     if import.grants.is_empty() && import.unlisted_grantors.is_empty() && import.ownerless_grants.is_empty() {
         let what = "the mapping cites authorisations by `granted_to`, but this bureau holds none, and can read \
              none whose grantor has an owner";
@@ -66,23 +66,23 @@ pub async fn read_grants(client: &Client, owners: &Owners, import: &mut Import) 
 /// ledger. It reads only the records that `list` lacks. There may be none. The ledger must not be empty.
 pub async fn query_grants(
     client: &Client,
-    owners: &Owners,
+    parties: &Parties,
     list: &mut GrantList,
     import: &mut Import,
 ) -> Result<(), QueryError> {
-    Box::pin(extend(client, owners, list, import)).await?;
+    Box::pin(extend(client, parties, list, import)).await?;
     if list.is_outdated {
         *list = GrantList::default();
-        Box::pin(extend(client, owners, list, import)).await?;
+        Box::pin(extend(client, parties, list, import)).await?;
         // This second pass ran after the amendments, so it saw all the changes that they made readable.
         list.is_outdated = false;
     }
-    Ok(admit(client, owners, list, import).await?)
+    Ok(admit(client, parties, list, import).await?)
 }
 
 async fn extend(
     client: &Client,
-    owners: &Owners,
+    parties: &Parties,
     list: &mut GrantList,
     import: &Import,
 ) -> Result<(), QueryError> {
@@ -92,7 +92,7 @@ async fn extend(
     let mut answer =
         client.query(QueryOptions { question, unproven: true, ..QueryOptions::default() }).await?;
     while let Some(page) = answer.next_page().await? {
-        page.records.into_iter().for_each(|found| list.add(found, owners, import.submitter));
+        page.records.into_iter().for_each(|found| list.add(found, &parties.owners, import.submitter));
     }
     Ok(())
 }
@@ -104,19 +104,25 @@ fn kind_numbers<T: From<u8>>() -> Vec<T> {
 /// Adds the authorisations that the bureau's rows may cite.
 async fn admit(
     client: &Client,
-    owners: &Owners,
+    parties: &Parties,
     list: &mut GrantList,
     import: &mut Import,
 ) -> Result<(), Error> {
     let bureau = import.submitter;
+    let owners = &parties.owners;
     let lacks_changes = list.lacks_changes;
+
+    // A sibling's grant is as foreign to a department as another bureau's: a citation opens a record to its grantor.
+    let is_own_name = |name: &str| parties.is_own(bureau, client.acts_for(), name);
+    let is_own = |listed: &Listed| match client.acts_for() {
+        Some(_) => is_own_name(&listed.grantor),
+        None => listed.owner == bureau,
+    };
 
     // Whether a grant's state is known to be readable without asking a member. The second and third
     // conditions save an auditor one request for each grant in the ledger.
     let is_known = |listed: &Listed| {
-        listed.owner == bureau
-            || owners.owner(&listed.grantee) == Some(bureau)
-            || !lacks_changes && listed.submitter != bureau
+        is_own(listed) || is_own_name(&listed.grantee) || !lacks_changes && listed.submitter != bureau
     };
 
     let unknown = list.grants.iter().filter(|(_, listed)| listed.is_readable.is_none() && !is_known(listed));
@@ -132,10 +138,10 @@ async fn admit(
 
     for listed @ Listed { submitter, owner, grantor, grantee, .. } in list.grants.values() {
         let grant = match listed.grant.clone() {
-            grant if *owner == bureau => grant,
+            grant if is_own(listed) => grant,
             grant => grant.foreign(Foreign {
                 grantor: owners.names_of(grantor).to_vec(),
-                has_changed_hands: *submitter == bureau,
+                has_changed_hands: *submitter == bureau && *owner != bureau,
                 is_readable: is_known(listed) || listed.is_readable == Some(true),
             }),
         };

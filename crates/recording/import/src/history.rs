@@ -19,11 +19,13 @@ use muniment_proto::bounds::{SMALL_IMPORT_ROWS_MAX, small_import_position};
 use muniment_proto::v1::RecordFilter;
 
 use crate::cache::{Cache, mark};
+use crate::department::Department;
 use crate::error::During as _;
 use crate::events::{self, Events};
 use crate::key::{ImportKey, Name};
 use crate::key_check::{is_accepted, open_key};
 use crate::lookup::{Exchange, find_reports};
+use crate::streams::Streams;
 use crate::tip::Tip;
 use crate::wanted::Wanted;
 use crate::{ImportError, Job, Observer, Progress};
@@ -43,6 +45,7 @@ pub(crate) struct History {
     /// Whether the key is known to be that of earlier imports, or the user declared it new.
     is_key_accepted: bool,
     cache: Cache,
+    pub(crate) streams: Streams,
     tip: Option<Tip>,
     events: Events,
     /// `None` once `events` is the cache.
@@ -71,10 +74,15 @@ impl History {
         observer: Arc<dyn Observer>,
     ) -> Result<Self, ImportError> {
         let bureau = job.import.submitter;
+        let department = Department::read(client, bureau).await?;
+        let key_mark = mark(client, bureau, &key);
+        let streams = Streams { key: key.clone(), department: department.clone() };
+
         let cache = Cache {
             dir: dir.to_owned(),
             file_name: CACHE,
-            mark: mark(client, bureau, &key),
+            mark: key_mark,
+            department,
             key,
             filter: RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() },
             needed_kinds: vec![job.mapping.kind()],
@@ -91,6 +99,7 @@ impl History {
             key_file: job.key_file.clone(),
             is_key_accepted: is_accepted(dir, &cache.mark),
             cache,
+            streams,
             tip: Tip::read(client).await?,
             events: Events::temporary(dir).during(|| USING)?,
             lookups: Some(Lookups { stream, ..Lookups::default() }),
@@ -151,7 +160,7 @@ impl History {
         let first = small_import_position(self.size().0);
         let lookups = self.lookups.as_mut()?;
 
-        let id = self.cache.key.lookup_stream(lookups.stream, self.is_key_accepted);
+        let id = self.streams.for_lookups(lookups.stream, self.is_key_accepted);
         let sequence = first + lookups.rows_written;
         lookups.rows_written += 1;
 

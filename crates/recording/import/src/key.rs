@@ -11,15 +11,6 @@ use crate::ImportError;
 use crate::error::During as _;
 use crate::origin::Fingerprint;
 
-/// The number of streams that all imports with one key share. A whole ledger tracks some 50,000 at a time.
-const STREAMS: u16 = 4_096;
-/// The number of further streams in each set of [`ImportKey::lookup_stream`].
-const LOOKUP_STREAMS: u16 = 256;
-/// A stream's name is this prefix and `STREAM_BYTES` bytes of a keyed hash, as [`letters`]. The rules
-/// recognise import streams by that form.
-const STREAM_PREFIX: &str = "import-";
-const STREAM_BYTES: usize = 8;
-
 /// A keyed hash that identifies a row, a file or a stream.
 pub(crate) type Name = [u8; 16];
 
@@ -86,33 +77,6 @@ impl ImportKey {
 
     pub(crate) fn withheld_id(&self, refused_id: &[u8]) -> String {
         format!("{WITHHELD}{}", letters(&self.name(b"exchange", refused_id)))
-    }
-
-    /// The stream for the rows of a file that begins with this event.
-    pub(crate) fn stream(&self, first: &Name) -> String {
-        let [high, low, ..] = self.name(b"file", first);
-        self.numbered_stream(u16::from_be_bytes([high, low]) % STREAMS)
-    }
-
-    /// All streams that [`Self::stream`] chooses from.
-    pub(crate) fn streams(&self) -> impl Iterator<Item = String> {
-        (0..STREAMS).map(|number| self.numbered_stream(number))
-    }
-
-    /// A stream for rows that were looked up. A key that was not accepted yet has a set of its own, so that
-    /// its records do not make it pass as the key of earlier imports.
-    pub(crate) fn lookup_stream(&self, number: u8, is_accepted: bool) -> String {
-        let first = if is_accepted { STREAMS } else { STREAMS + LOOKUP_STREAMS };
-        self.numbered_stream(first + u16::from(number))
-    }
-
-    /// The streams that this key writes to only after it was accepted.
-    pub(crate) fn accepted_streams(&self) -> impl Iterator<Item = String> {
-        (0..STREAMS + LOOKUP_STREAMS).map(|number| self.numbered_stream(number))
-    }
-
-    fn numbered_stream(&self, number: u16) -> String {
-        format!("{STREAM_PREFIX}{}", letters(&self.name(b"stream", &number.to_be_bytes())[..STREAM_BYTES]))
     }
 
     /// Identifies a row by the digest of its file up to it. `branch` distinguishes files with the same start.

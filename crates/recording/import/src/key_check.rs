@@ -4,13 +4,16 @@
 //! wrote them. Stream names are derived from the key too, so the ledger shows whether a key was used.
 
 use std::collections::HashSet;
+use std::future::ready;
 use std::io;
 use std::path::Path;
 
 use futures::TryStreamExt as _;
-use muniment_client::{Client, ListOptions};
+use muniment_client::{Client, LedgerRecord, ListOptions};
+use muniment_core::leaf::Content;
 use muniment_core::record::is_import_stream;
-use muniment_core::v1::Record;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Record, Side};
 use muniment_core::{BureauNumber, Kind, LeafIndex};
 use muniment_io::draft::write_new;
 use muniment_io::{read_small, state_dir};
@@ -18,9 +21,12 @@ use muniment_log_parser::event::{self, WITHHELD};
 use muniment_proto::v1::RecordFilter;
 
 use crate::cache::{PAGE_SIZE, mark};
+use crate::department::Department;
 use crate::error::During as _;
 use crate::history::CACHE;
 use crate::key::{ImportKey, Name};
+use crate::origin::Origin;
+use crate::streams::Streams;
 use crate::{ImportError, Observer, Progress, state_dir_of};
 
 /// The file in the state directory that names the key of the last import, so that a key is checked once.
@@ -113,7 +119,10 @@ pub async fn check_licence_key(
 
     let kinds = vec![Kind::LicenceIssued.number().into()];
     let filter = Some(RecordFilter { submitter: Some(bureau.0), kinds, ..RecordFilter::default() });
-    let mut issues = std::pin::pin!(client.list(ListOptions { filter, ..ListOptions::default() }));
+    let issues = client.list(ListOptions { filter, ..ListOptions::default() });
+
+    let is_siblings = |found: &LedgerRecord| client.acts_for().is_some() && found.is_withheld();
+    let mut issues = std::pin::pin!(issues.try_filter(|found| ready(!is_siblings(found))));
 
     // A concurrent first import may have created the key meanwhile.
     let Some(found) = issues.try_next().await?.filter(|_| !key_file.exists()) else { return Ok(()) };
@@ -162,7 +171,9 @@ async fn written_by_others(
     let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
     let mut records = std::pin::pin!(client.list(options));
 
-    let mut own_streams = None::<HashSet<String>>;
+    let department = Department::read(client, bureau).await?;
+    let mut key = None;
+    let mut own_streams = HashSet::new();
     let mut last = None;
     let mut count = 0;
     while let Some(found) = records.try_next().await? {
@@ -174,21 +185,45 @@ async fn written_by_others(
             continue;
         };
 
-        if own_streams.is_none() {
+        if key.is_none() {
             // Read this late: a concurrent first import may have created the key and written this record.
-            own_streams =
-                Some(read(key_file)?.map(|key| key.accepted_streams().collect()).unwrap_or_default());
+            if let Some(key) = key.insert(read(key_file)?) {
+                own_streams.extend(Streams { key: key.clone(), department: department.clone() }.accepted());
+            }
         }
-        if own_streams.as_ref().is_some_and(|streams| streams.contains(&stream.id)) {
+        if own_streams.contains(&stream.id) {
             return Ok(None);
         }
-
-        if needs_key(&mut record) {
-            last = Some(found.leaf);
+        if !needs_key(&mut record) || is_siblings_report(client, &record) {
+            continue;
         }
+
+        // Under another department's certificate, the same key had other streams.
+        if let (Some(Some(key)), Content::Open { blind, .. }) = (&key, &found.content)
+            && Origin::read(blind, key, &key.event(&mut record).1).is_genuine()
+        {
+            return Ok(None);
+        }
+        last = Some(found.leaf);
     }
 
     Ok(last)
+}
+
+/// A department also reads the other side's reports, but no row of its own can repeat one.
+fn is_siblings_report(client: &Client, record: &Record) -> bool {
+    let Some(scope) = client.acts_for() else { return false };
+
+    match &record.body {
+        Some(Body::AccessExecuted(access)) if access.side() == Side::Consumer => {
+            !scope.covers(&access.consumer)
+        }
+        Some(Body::AccessExecuted(access)) => !scope.covers(&access.provider),
+        Some(Body::DataDelivered(delivery)) => !scope.covers(&delivery.provider),
+        Some(Body::DeliveryAcknowledged(acknowledged)) => !scope.covers(&acknowledged.consumer),
+        Some(Body::UsageReported(usage)) => !scope.covers(&usage.consumer),
+        _ => false,
+    }
 }
 
 fn needs_key(record: &mut Record) -> bool {

@@ -47,6 +47,7 @@
 //!
 //! A file's rows go to a stream whose name is a keyed hash of the first row. The hash is reduced to 4,096
 //! possible names, so that hourly logs do not exhaust the ledger's stream limit (`docs/reference/limits.md`).
+//! A department has 16, which begin with its certificate's prefix (`streams.rs`).
 //!
 //! A small import of rows with IDs looks them up with queries, instead of reading the cache (`history.rs`).
 //! Queries do not show where a stream ends, so such an import writes to separate streams. It starts at the
@@ -61,6 +62,7 @@
 #![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod cache;
+mod department;
 mod error;
 mod event;
 mod events;
@@ -84,6 +86,7 @@ mod same_rows;
 mod server_name;
 mod sheets;
 mod spool;
+mod streams;
 mod tally;
 mod tip;
 mod undo;
@@ -94,8 +97,10 @@ use std::path::{Path, PathBuf};
 
 use muniment_client::Client;
 use muniment_log_parser::{Import, Mapping};
-pub use muniment_state_machine::Owners;
+pub use muniment_reader::Parties;
+use muniment_state_machine::Owners;
 
+pub use self::department::is_out_of_scope;
 pub use self::error::ImportError;
 pub use self::event::{Event, Identity, Reading};
 pub use self::grants::{GRANT_KINDS, GrantList, query_grants, read_grants, read_rules};

@@ -42,6 +42,7 @@ use self::known::Registry;
 use self::plan::unrecorded_summary;
 pub use self::preview::{LicenceForecast, LicencePreview};
 use self::reader::Reader;
+use crate::department::Department;
 use crate::error::During as _;
 use crate::input_file::InputFile;
 use crate::key::ImportKey;
@@ -61,7 +62,8 @@ pub(crate) async fn run(
     let exported = ExportTime::admit(dir, &job)?;
     let read_point = ReadPoint::of(&client.parties(Freshness::Linearizable).await?);
     let issuers = Issuers::read(client).await?;
-    let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers));
+    let department = Department::read(client, job.import.submitter).await?;
+    let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers, department));
     let known = registry.read(client, |records| observer.progress(Progress::Reading(records))).await?;
     let basis = Basis::new(known, job.mapping.kind(), job.import.clone(), exported.clone());
 

@@ -66,6 +66,11 @@ impl Origin {
         Self { before: [CORRECTED, CORRECTED, CORRECTED, CORRECTED, a, b, c, d], row }
     }
 
+    /// Whether it was certainly read with the key that made the blind. A file's second to 256th rows cannot tell.
+    pub(crate) fn is_genuine(self) -> bool {
+        self.before == BEGINNING || self.before == Fingerprint::default()
+    }
+
     /// Whether the row was bad until the user corrected it. For rows with IDs, position matters only then.
     pub(crate) fn was_corrected(self) -> bool {
         self.before.starts_with(&[CORRECTED; 4])

@@ -220,7 +220,7 @@ impl Recogniser {
         let (event, cited) = self.key.event(&mut record);
 
         if self.stream.is_empty() {
-            self.stream = self.key.stream(&event);
+            self.stream = self.history.streams.for_file(&event);
         }
         self.first_record.get_or_insert(digest);
         let has_id = event::has_id(&mut record);
@@ -462,7 +462,7 @@ impl Recogniser {
             return Ok(position);
         }
 
-        for id in std::iter::once(self.stream.clone()).chain(self.key.streams()) {
+        for id in std::iter::once(self.stream.clone()).chain(self.history.streams.for_files()) {
             let sequence = match self.next.get(&id) {
                 Some(next) => *next,
                 None => self.history.get(&self.key.name(b"next", id.as_bytes()))?[0],

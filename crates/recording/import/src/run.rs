@@ -9,6 +9,7 @@ use muniment_client::{Answered, Class, Client, Prepared, StreamOptions, Submitte
 use muniment_proto::submission::Level;
 use parking_lot::Mutex;
 
+use crate::department::is_out_of_scope;
 use crate::error::During as _;
 use crate::history::History;
 use crate::input_file::InputFile;
@@ -153,7 +154,7 @@ async fn write(
             // The outcome of this row is unknown, and no later row was written.
             Err(error) if error.class() == Class::Unavailable => return Err(ImportError::stopped(error)),
             // Every further row would fail the same way.
-            Err(source) if source.class() == Class::NotPermitted => {
+            Err(source) if source.class() == Class::NotPermitted && !is_out_of_scope(&source) => {
                 return Err(ImportError::Stopped { consequence: "the import stopped early", source });
             }
             Err(error) => format!("{error}; {}", error.advice()),

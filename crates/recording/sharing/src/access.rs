@@ -45,7 +45,7 @@ pub struct TypedAccess {
     pub data_set: String,
     /// By default the data set's provider.
     pub provider: Option<String>,
-    /// By default the caller's bureau.
+    /// By default the caller's bureau or department.
     pub consumer: Option<String>,
     /// By default the side for which the caller acts.
     pub side: Option<Side>,

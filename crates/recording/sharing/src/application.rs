@@ -79,7 +79,7 @@ impl Application {
 pub struct ApplicationFilter {
     /// Its number.
     pub leaf: Option<LeafIndex>,
-    /// The bureau that decides it.
+    /// The bureau that decides it. Here and below, a department's own bureau stands for the department.
     pub provider_bureau: Option<BureauNumber>,
     /// The bureau that acts for the applicant.
     pub applicant_bureau: Option<BureauNumber>,
@@ -173,7 +173,7 @@ impl Sharing<'_> {
         let unknown = || {
             Unknown.coded(
                 RefusalCode::NoApplication,
-                "your bureau has no such application: see `muniment application list`",
+                format!("{} has no such application: see `muniment application list`", self.caller()),
             )
         };
         waiting.or(ended).ok_or_else(unknown)

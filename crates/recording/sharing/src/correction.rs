@@ -128,6 +128,9 @@ impl Sharing<'_> {
             )));
         }
         self.ensure_is(Some(found.stub.submitter), &format!("correct leaf {leaf}, which it submitted"))?;
+        if found.is_withheld() {
+            self.ensure_whole_bureau(&format!("correct leaf {leaf}, which is withheld from you"))?;
+        }
 
         match found.record.as_ref().and_then(|record| record.body.as_ref()) {
             Some(Body::Corrected(Corrected { target: Some(target), .. })) => Err(Invalid

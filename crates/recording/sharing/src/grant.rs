@@ -98,7 +98,7 @@ pub fn terms_in(found: &LedgerRecord) -> Option<&AuthorisationGranted> {
 pub struct GrantFilter {
     /// Its number.
     pub leaf: Option<LeafIndex>,
-    /// The bureau that may change it.
+    /// The bureau that may change it. Here and below, a department's own bureau stands for the department.
     pub grantor_bureau: Option<BureauNumber>,
     /// The bureau that acts for its grantee or a processor.
     pub holder_bureau: Option<BureauNumber>,
@@ -226,7 +226,10 @@ impl Sharing<'_> {
         let unknown = || {
             Unknown.coded(
                 RefusalCode::NoGrant,
-                "your bureau has no such grant: see `muniment authorisation list --given` or `--held`",
+                format!(
+                    "{} has no such grant: see `muniment authorisation list --given` or `--held`",
+                    self.caller()
+                ),
             )
         };
         live.or(ended).ok_or_else(unknown)

@@ -38,6 +38,7 @@ mod names;
 pub mod objection;
 mod pages;
 pub mod recall;
+mod scope;
 mod shares;
 mod sharing;
 pub mod sheet;

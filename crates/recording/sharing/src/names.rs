@@ -58,17 +58,20 @@ impl Sharing<'_> {
         if typed.contains(':') { self.qualified_party(typed, true) } else { self.party(typed) }
     }
 
-    /// A name in which the caller may act: its bureau's, unless another is typed.
+    /// A name in which the caller may act: its bureau's or its department's, unless another is typed.
     ///
     /// # Errors
-    /// As [`Self::party`], or if another bureau owns the name.
+    /// As [`Self::party`], or if the name is another bureau's or outside the caller's scope.
     pub fn own_party(&self, typed: Option<&str>) -> Result<String> {
-        let Some(typed) = typed else { return self.name_of(self.bureau()?) };
+        let Some(typed) = typed else {
+            return match self.department_party()? {
+                Some(name) => Ok(name.to_owned()),
+                None => self.name_of(self.bureau()?),
+            };
+        };
 
         let name = self.party(typed)?;
-        if let Some(owner) = self.parties.owner(&name) {
-            self.ensure_is(Some(owner), &format!("act as {name}"))?;
-        }
+        self.ensure_may_use(&name, &format!("act as {name}"))?;
         Ok(name)
     }
 
@@ -82,6 +85,14 @@ impl Sharing<'_> {
         let list = self.parties.owner(name).and_then(|owner| self.parties.of(owner));
         let listed = list.and_then(|list| list.parties.iter().find(|word| word.code == name));
         listed.map_or_else(|| name.to_owned(), in_words)
+    }
+
+    /// A whole bureau may also use a name without an owner.
+    pub(crate) fn ensure_may_use(&self, name: &str, action: &str) -> Result<()> {
+        if let Some(owner) = self.parties.owner(name) {
+            self.ensure_is(Some(owner), action)?;
+        }
+        self.ensure_in_scope(name, action)
     }
 
     pub(crate) fn is_same_party(&self, one: &String, other: &String) -> bool {

@@ -57,7 +57,7 @@ impl Sharing<'_> {
     pub async fn objection(&self, leaf: LeafIndex) -> Result<Objection> {
         let request = ListDossiersRequest { leaf_index: Some(leaf.0), ..Default::default() };
         let unknown =
-            || Unknown.because(format!("your bureau has no objection {leaf}: see `muniment waiting`"));
+            || Unknown.because(format!("{} has no objection {leaf}: see `muniment waiting`", self.caller()));
         self.objections(request).await?.pop().ok_or_else(unknown)
     }
 
@@ -73,6 +73,8 @@ impl Sharing<'_> {
         ground: String,
         due: Option<UnixMillis>,
     ) -> Result<Draft> {
+        self.ensure_whole_bureau("raise an objection")?;
+
         let bureau = bureau.map(|typed| self.find_bureau(typed)).transpose()?;
         let (data_set, entry) = self.data_set(data_set, bureau).await?;
 
@@ -165,9 +167,9 @@ impl Sharing<'_> {
     /// # Errors
     /// If it is not the caller's to answer, or is answered.
     pub fn answer_objection(&self, objection: &Objection, outcome: Outcome, answer: String) -> Result<Draft> {
-        let Dossier { first, provider_bureau, is_closed, .. } = &objection.dossier;
+        let Dossier { first, provider, provider_bureau, is_closed, .. } = &objection.dossier;
 
-        self.ensure_is(*provider_bureau, "answer this objection")?;
+        self.ensure_acts_as(*provider_bureau, provider, "answer this objection")?;
         if *is_closed {
             return Err(
                 Conflict.coded(RefusalCode::Decided, format!("objection {} is answered already", first.leaf))

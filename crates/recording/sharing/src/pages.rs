@@ -1,7 +1,7 @@
 //! Reads a list of dossiers page by page. Another bureau chooses how long it is, so it may not fit in memory.
 
 use muniment_client::Dossier;
-use muniment_core::Kind;
+use muniment_core::{BureauNumber, Kind};
 use muniment_proto::v1::ListDossiersRequest;
 
 use crate::{Result, Sharing};
@@ -55,6 +55,7 @@ impl Pages<'_> {
         }
 
         let mut dossiers = page.dossiers;
+        dossiers.retain(|dossier| self.has_wanted_side(dossier));
         dossiers.truncate(self.left);
         self.left -= dossiers.len();
         match page.next {
@@ -64,5 +65,19 @@ impl Pages<'_> {
 
         dossiers.retain(|dossier| self.request.leaf_index.is_none_or(|leaf| leaf == dossier.first.leaf.0));
         Ok(Some(dossiers))
+    }
+
+    /// A department that asks for its bureau's side means its own. A member also lists the dossiers in which a
+    /// sibling has that side, and the department the other. The catalogue is common, and is searched by bureau.
+    fn has_wanted_side(&self, dossier: &Dossier) -> bool {
+        let Self { sharing, request, .. } = self;
+        if dossier.first.stub.kind == Kind::CataloguePublished.number() {
+            return true;
+        }
+
+        let is_own = |bureau: u32| sharing.client.bureau() == Some(BureauNumber(bureau));
+        let provider_fits = !is_own(request.provider_bureau) || sharing.is_in_scope(&dossier.provider);
+        let recipient_fits = !is_own(request.consumer_bureau) || sharing.has_recipient_in_scope(dossier);
+        provider_fits && recipient_fits
     }
 }

@@ -41,7 +41,7 @@ impl Sharing<'_> {
     /// If the grant is not the caller's, the time has passed, or a recall of it waits already.
     pub async fn issue_recall(&self, grant: &Grant, due: UnixMillis, reason: String) -> Result<Draft> {
         let number = grant.leaf();
-        self.ensure_is(grant.dossier.provider_bureau, "recall this data")?;
+        self.ensure_acts_as(grant.dossier.provider_bureau, &grant.authorisation.grantor, "recall this data")?;
         self.ensure_due_later(due)?;
 
         let request = ListDossiersRequest {
@@ -77,7 +77,8 @@ impl Sharing<'_> {
     /// If the recall is unknown, is not the caller's to confirm, or is confirmed.
     pub async fn confirm_recall(&self, leaf: LeafIndex, digest: Hash) -> Result<(Draft, Grant)> {
         let request = ListDossiersRequest { leaf_index: Some(leaf.0), ..Default::default() };
-        let unknown = || Unknown.because(format!("your bureau has no recall {leaf}: see `muniment waiting`"));
+        let unknown =
+            || Unknown.because(format!("{} has no recall {leaf}: see `muniment waiting`", self.caller()));
         let recall = self.recalls(request).await?.pop().ok_or_else(unknown)?;
 
         let dossier = &recall.dossier;
@@ -93,6 +94,7 @@ impl Sharing<'_> {
             ))
         };
         let grant = self.recalled_grant(&recall).await?.ok_or_else(withheld)?;
+        self.ensure_in_scope(&grant.authorisation.grantee, "confirm this recall")?;
 
         let destroyed = DataDestroyed {
             authorisation: recall.issued.authorisation,

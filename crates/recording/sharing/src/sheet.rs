@@ -63,7 +63,7 @@ pub enum Verdict {
     Unchanged,
     /// Its drafts, or those of an earlier row of the same entry, make the ledger say the same.
     Changed,
-    /// It is about something of another bureau.
+    /// It is about something of another bureau or department.
     Skipped,
     /// The ledger's state does not allow it. Other rows can still be written.
     Conflict(String),

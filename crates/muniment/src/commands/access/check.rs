@@ -144,7 +144,10 @@ async fn check_and_print(
     let response = client.check_access(CheckAccessRequest { settle: is_current, ..request.clone() }).await?;
     let mut verdict = Verdict(response.verdict.as_ref().map_or(0, |verdict| verdict.bits));
 
-    let is_grantor = cited.is_some_and(|state| client.bureau() == Some(BureauNumber(state.submitter)));
+    let is_grantor = cited.is_some_and(|state| {
+        let is_in_scope = client.acts_for().is_none_or(|scope| scope.covers(&state.grantor));
+        is_in_scope && client.bureau() == Some(BureauNumber(state.submitter))
+    });
     if typed.side.is_none() && access.authorisation.is_some() && !is_grantor {
         let other = if access.side() == Side::Consumer { Side::Provider } else { Side::Consumer };
         let as_other_side = AccessExecuted { side: other.into(), ..access.clone() };

@@ -119,7 +119,7 @@ pub(super) async fn publish(client: &Client, arguments: PublishArguments) -> any
 
 pub(super) async fn update(client: &Client, arguments: UpdateArguments) -> anyhow::Result<Exit> {
     let sharing = open(client, false).await?;
-    let entry = sharing.entry(&arguments.name, client.bureau()).await?;
+    let entry = sharing.own_entry(&arguments.name).await?;
 
     let changes = arguments.details.with(arguments.title, arguments.no_personal_data);
     let draft = sharing.update_entry(&entry, changes, &arguments.remove_item).await?;
@@ -130,7 +130,7 @@ pub(super) async fn update(client: &Client, arguments: UpdateArguments) -> anyho
 
 pub(super) async fn withdraw(client: &Client, arguments: WithdrawArguments) -> anyhow::Result<Exit> {
     let sharing = open(client, false).await?;
-    let entry = sharing.entry(&arguments.name, client.bureau()).await?;
+    let entry = sharing.own_entry(&arguments.name).await?;
     let draft = sharing.withdraw_entry(&entry, arguments.reason.unwrap_or_default()).await?;
 
     let lines = vec![("withdraws", entry.current.data_set), ("title", entry.current.title)];

@@ -13,7 +13,7 @@ use muniment_core::{UnixMillis, spelling};
 use muniment_io::{UsageError, console, utc};
 use muniment_proto::submission::Level;
 use muniment_reader::search::Spellings;
-use muniment_reader::{Bureaus, Parties};
+use muniment_sharing::Sharing;
 use muniment_sharing::licence::{Checked, State, UNNAMED_PARTY};
 use serde::Serialize;
 
@@ -92,14 +92,18 @@ impl Mode {
 }
 
 impl CheckArguments {
-    fn relying(&self, client: &Client, bureaus: &Bureaus, parties: &Parties) -> Result<String, UsageError> {
+    fn relying(&self, sharing: &Sharing<'_>) -> anyhow::Result<String> {
+        let Sharing { client, bureaus, parties, .. } = sharing;
         if let Some(typed) = &self.relying {
             return Ok(Spellings::of_party(typed, bureaus, parties)?.0.remove(0));
+        }
+        if let Some(name) = sharing.department_party()? {
+            return Ok(name.to_owned());
         }
 
         match client.bureau().and_then(|bureau| parties.of(bureau)?.own_names.first()) {
             Some(own_name) => Ok(own_name.clone()),
-            None if self.record => Err(UsageError(
+            None if self.record => bail!(UsageError(
                 "--record needs your bureau: run `muniment context set` with --bureau".to_owned(),
             )),
             None => Ok(UNNAMED_PARTY.to_owned()),
@@ -189,7 +193,7 @@ async fn check(client: &Client, arguments: &CheckArguments) -> anyhow::Result<(C
     let typed = sought_issuer(&sharing, &arguments.issuer)?;
     let issuers: Vec<String> = of_one_owner(&typed, &sharing.parties).cloned().collect();
     let numbers = arguments.licence.searched(false);
-    let relying = arguments.relying(client, &sharing.bureaus, &sharing.parties)?;
+    let relying = arguments.relying(&sharing)?;
 
     let checked =
         sharing.check_licence(&issuers, &numbers, |named| arguments.planned(named, &relying)).await?;

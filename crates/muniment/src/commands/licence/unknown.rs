@@ -17,7 +17,7 @@ use muniment_proto::v1::check_access_request::Access;
 use muniment_reader::licence_records::issuer_and_licence;
 use muniment_reader::search::Spellings;
 use muniment_reader::{Corrections, Ledger, Parties, Proof, Source as _};
-use muniment_sharing::licence::UNNAMED_PARTY;
+use muniment_sharing::Sharing;
 
 use super::{of_one_owner, sought_issuer};
 use crate::cli::RowsFormat;
@@ -59,11 +59,11 @@ impl Named {
         Some(Self { issuer: issuer.clone(), licence: licence.clone() })
     }
 
-    async fn status(&self, client: &Client) -> Result<LicenceStatus, Error> {
+    async fn status(&self, sharing: &Sharing<'_>) -> Result<LicenceStatus, Error> {
         let used = LicenceUsed {
             licence: self.licence.clone(),
             issuer: self.issuer.clone(),
-            relying: UNNAMED_PARTY.to_owned(),
+            relying: sharing.unnamed_party(),
             mode: LicenceUse::Checked.into(),
             ..LicenceUsed::default()
         };
@@ -73,7 +73,7 @@ impl Named {
             ..CheckAccessRequest::default()
         };
 
-        Ok(Box::pin(client.check_access(request)).await?.licence_status().into())
+        Ok(Box::pin(sharing.client.check_access(request)).await?.licence_status().into())
     }
 }
 
@@ -100,7 +100,7 @@ pub(super) async fn run(client: &Client, arguments: &UnknownArguments) -> anyhow
     let no_corrections = Corrections::default();
     let corrections = evaluator.as_ref().map_or(&no_corrections, Evaluator::corrections);
 
-    let Some(unknown) = Box::pin(unknown_licences(client, &uses, corrections)).await? else {
+    let Some(unknown) = Box::pin(unknown_licences(&sharing, &uses, corrections)).await? else {
         console::note("cannot tell: the member gives a status of a later release. Upgrade muniment")?;
         return Ok(Exit::Undecidable);
     };
@@ -149,7 +149,7 @@ async fn read_uses(ledger: &Ledger<'_>, question: &Question) -> anyhow::Result<L
 
 /// The used licences that the ledger does not have. `None` if a member cannot tell.
 async fn unknown_licences(
-    client: &Client,
+    sharing: &Sharing<'_>,
     uses: &Listing,
     corrections: &Corrections,
 ) -> anyhow::Result<Option<BTreeSet<Named>>> {
@@ -159,7 +159,7 @@ async fn unknown_licences(
         Ok(())
     })?;
 
-    let checks = stream::iter(used).map(|named| async move { (named.status(client).await, named) });
+    let checks = stream::iter(used).map(|named| async move { (named.status(sharing).await, named) });
     let mut checks = checks.buffer_unordered(CHECKS_IN_FLIGHT);
 
     let mut unknown = BTreeSet::new();

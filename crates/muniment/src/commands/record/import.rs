@@ -104,8 +104,8 @@ pub(crate) async fn read_ledger_inputs(
     muniment_import::read_rules(client, import).await?;
 
     if mapping.needs_grants() {
-        let owners = Parties::read(client, stale::freshness()).await?.owners;
-        muniment_import::read_grants(client, &owners, import).await?;
+        let parties = Parties::read(client, stale::freshness()).await?;
+        muniment_import::read_grants(client, &parties, import).await?;
     }
     Ok(())
 }

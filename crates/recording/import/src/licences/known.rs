@@ -24,6 +24,7 @@ use super::lookalike::{essence, is_fragile};
 use super::recorded::Recorded;
 use crate::ImportError;
 use crate::cache::{Cache, mark};
+use crate::department::Department;
 use crate::key::{ImportKey, Name};
 use crate::tally::Tally;
 use crate::tip::Tip;
@@ -78,6 +79,7 @@ impl Registry {
         key: ImportKey,
         import: &Import,
         issuers: Issuers,
+        department: Option<Department>,
     ) -> Self {
         let inputs = [&mark(client, import.submitter, &key)[..], &issuers.encode()].concat();
 
@@ -86,6 +88,7 @@ impl Registry {
             dir: dir.to_owned(),
             file_name: FILE,
             mark: key.name(FORMAT, &inputs),
+            department,
             key,
             filter: RecordFilter { submitter: Some(import.submitter.0), kinds, ..RecordFilter::default() },
             needed_kinds: KINDS.into(),

@@ -15,6 +15,7 @@ use super::issuers::Issuers;
 use super::known::{Known, Registry};
 use super::plan::{Outcome, unrecorded_summary};
 use super::row::fault_of;
+use crate::department::Department;
 use crate::error::During as _;
 use crate::reader::Source;
 use crate::{ImportError, ImportKey, ImportLock, Job, Observer, Progress, state_dir_of};
@@ -61,7 +62,8 @@ impl LicencePreview {
         let exported = ExportTime::check(dir, job)?;
 
         let issuers = Issuers::read(client).await?;
-        let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers));
+        let department = Department::read(client, job.import.submitter).await?;
+        let registry = Arc::new(Registry::new(client, dir, key, &job.import, issuers, department));
         let known = registry.read(client, |records| observer.progress(Progress::Reading(records))).await?;
 
         Self::new(known, job, exported, Some(lock))
@@ -72,7 +74,7 @@ impl LicencePreview {
         let dir =
             client.state_dir().filter(|dir| dir.is_dir()).map_or_else(std::env::temp_dir, Path::to_owned);
         let registry =
-            Arc::new(Registry::new(client, &dir, ImportKey([0; 32]), &job.import, Issuers::default()));
+            Arc::new(Registry::new(client, &dir, ImportKey([0; 32]), &job.import, Issuers::default(), None));
         let known = Known::nothing(Arc::clone(&registry)).during(|| registry.using())?;
 
         Self::new(known, job, None, None)

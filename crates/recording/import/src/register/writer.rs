@@ -1,18 +1,21 @@
 //! Submits a register's plans, and accounts for every row.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;
 
 use futures::{Stream, StreamExt as _};
-use muniment_client::{Class, Client, Error, Submitted};
+use muniment_client::{Class, Client, Error, Refusal, Submitted};
 use muniment_core::v1::Record;
 use muniment_core::{Kind, Reason, UnixMillis, record};
+use muniment_proto::metadata;
 use muniment_proto::submission::Level;
 use muniment_reader::ReadPoint;
 use parking_lot::Mutex;
 use prost::Message as _;
 
 use super::{Conflict, Origin, Outcome, Plan, fits_batch};
+use crate::department::is_out_of_scope;
 use crate::problems::Problems;
 use crate::{ImportError, Report};
 
@@ -21,6 +24,8 @@ const BATCHES_IN_FLIGHT: usize = 3;
 /// How often a batch is submitted if the ledger is busy or corrects this machine's clock.
 const ATTEMPTS: u32 = 60;
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// A node cuts off a refusal's list of records, but not before this many ranges.
+const RANGES_MAX: usize = 100;
 
 type Results = Vec<Result<Submitted, Error>>;
 
@@ -84,10 +89,7 @@ impl Writer<'_> {
                     self.count(&submitted);
                     written.extend(record::kind(record));
                 }
-                // The outcome is unknown, or every further row would fail the same way.
-                Err(error) if matches!(error.class(), Class::Unavailable | Class::NotPermitted) => {
-                    return Err(ImportError::stopped(error));
-                }
+                Err(error) if ends_import(&error) => return Err(ImportError::stopped(error)),
                 Err(error) => refusal = refusal.or(Some(error)),
             }
         }
@@ -149,6 +151,11 @@ impl Writer<'_> {
     }
 }
 
+/// Whether the outcome is unknown, or every further row would fail the same way.
+fn ends_import(error: &Error) -> bool {
+    matches!(error.class(), Class::Unavailable | Class::NotPermitted) && !is_out_of_scope(error)
+}
+
 /// Submits the plans' records, and returns a result for each one that is then in [`Plan::records`].
 async fn send_in_order<C>(
     client: &Client,
@@ -201,8 +208,51 @@ async fn send_conditionally(
     Ok(results)
 }
 
-/// Submits records as one batch, and returns a result for each.
+/// Submits records as one batch, and returns a result for each. A node refuses a whole batch for any record outside
+/// a department's scope, so the others are sent again without those.
 async fn send(client: &Client, read_point: Option<ReadPoint>, records: &[&Record]) -> Result<Results, Error> {
+    let mut results = BTreeMap::new();
+
+    loop {
+        let left = Vec::from_iter((0..records.len()).filter(|position| !results.contains_key(position)));
+        let batch = Vec::from_iter(left.iter().map(|position| records[*position]));
+
+        let error = match send_batch(client, read_point, &batch).await {
+            Ok(sent) => {
+                results.extend(left.into_iter().zip(sent));
+                return Ok(results.into_values().collect());
+            }
+            Err(error) => error,
+        };
+
+        let refusal = match error {
+            Error::Refused(ref refusal) if is_out_of_scope(&error) => refusal,
+            _ => return Err(error),
+        };
+        let refused = Vec::from_iter(refused_indexes(refusal).map_while(|index| left.get(index)));
+        if refused.is_empty() {
+            return Err(error);
+        }
+        results.extend(refused.into_iter().map(|position| (*position, Err(Error::Refused(refusal.clone())))));
+    }
+}
+
+/// The first records of a batch that a refusal lists, as in `0,4-7`.
+fn refused_indexes(refusal: &Refusal) -> impl Iterator<Item = usize> {
+    let range = |text: &str| {
+        let (first, last) = text.split_once('-').unwrap_or((text, text));
+        Some(first.parse::<usize>().ok()?..=last.parse().ok()?)
+    };
+
+    let listed = refusal.report.metadata.get(metadata::MALFORMED).map_or("", String::as_str);
+    listed.split(',').take(RANGES_MAX).filter_map(range).flatten()
+}
+
+async fn send_batch(
+    client: &Client,
+    read_point: Option<ReadPoint>,
+    records: &[&Record],
+) -> Result<Results, Error> {
     use Reason::{ClientClock, Expired, Overloaded, RateLimited};
 
     if records.is_empty() {

@@ -23,7 +23,11 @@ impl Sharing<'_> {
             return Ok(Some(unknown.to_string()));
         }
         if let Some(leaf) = body.authorisation.filter(|_| cited.is_none()) {
-            return Ok(Some(format!("your bureau has no grant {}: leave out --authorisation", leaf.index)));
+            return Ok(Some(format!(
+                "{} has no grant {}: leave out --authorisation",
+                self.caller(),
+                leaf.index
+            )));
         }
         if verdict == Verdict::NONE {
             return Ok(self.other_provider(access));

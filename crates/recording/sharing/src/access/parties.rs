@@ -45,7 +45,8 @@ impl Sharing<'_> {
     pub(super) async fn provider_of(&self, typed: &TypedAccess, data_set: &DataSet) -> Result<String> {
         let recorded = self.recorded_provider(data_set).await?;
         let Some(name) = &typed.provider else {
-            let remedy = format!("your bureau cannot see who provides {}: give --provider", data_set.code);
+            let remedy =
+                format!("{} cannot see who provides {}: give --provider", self.caller(), data_set.code);
             return recorded.ok_or_else(|| Invalid.because(remedy));
         };
 
@@ -65,11 +66,11 @@ impl Sharing<'_> {
     ) -> Result<String> {
         let consumer = match &typed.consumer {
             Some(name) => self.sought_party(name)?,
+            None if provides => provider.clone(),
             None => self.own_party(None)?,
         };
 
-        let is_left_out = provides && typed.consumer.is_none();
-        if is_left_out || self.is_same_party(provider, &consumer) {
+        if self.is_same_party(provider, &consumer) {
             let provider = self.label(provider);
             return Err(
                 Invalid.because(format!("{provider} provides this data: name its recipient with --consumer"))
@@ -83,11 +84,7 @@ impl Sharing<'_> {
         let entry = data_set.entry.as_ref().filter(|entry| entry.current.provider == provider);
         let publisher = entry.and_then(|entry| entry.dossier.provider_bureau);
 
-        self.parties.owner(provider).or(publisher).is_some_and(|bureau| Some(bureau) == self.client.bureau())
-    }
-
-    pub(super) fn owns_name(&self, name: &str) -> bool {
-        self.parties.owner(name).is_some_and(|owner| Some(owner) == self.client.bureau())
+        self.parties.owner(provider).or(publisher).is_some_and(|bureau| self.acts_as(Some(bureau), provider))
     }
 
     /// Fails for a typed name that no party list, catalogue entry or cited grant has.
@@ -124,9 +121,9 @@ impl Sharing<'_> {
 
     fn has_foreign_consumer(&self, typed: &TypedAccess) -> Result<bool> {
         let Some(name) = &typed.consumer else { return Ok(false) };
-        let owner = self.parties.owner(&self.sought_party(name)?);
+        let consumer = self.sought_party(name)?;
 
-        Ok(owner.is_some() && owner != self.client.bureau())
+        Ok(self.parties.owner(&consumer).is_some() && !self.owns_name(&consumer))
     }
 
     /// The provider that an access of a data set has by default, if the caller can see it.

@@ -80,9 +80,7 @@ impl Sharing<'_> {
         }
 
         let name = if access.side == Some(Side::Consumer) { consumer } else { provider };
-        self.parties
-            .owner(name)
-            .map_or(Ok(()), |owner| self.ensure_is(Some(owner), &format!("report for {name}")))
+        self.ensure_may_use(name, &format!("report for {name}"))
     }
 
     /// Only a grant's parties may have an access judged under it.

@@ -114,7 +114,11 @@ impl Sharing<'_> {
     /// # Errors
     /// If the application is not the caller's to decide, or a change is invalid.
     pub async fn approve(&self, application: &Application, changes: Changes) -> Result<Draft> {
-        self.ensure_is(application.dossier.provider_bureau, "approve this application")?;
+        self.ensure_acts_as(
+            application.dossier.provider_bureau,
+            &application.dossier.provider,
+            "approve this application",
+        )?;
         ensure_state(application, &[State::Waiting])?;
 
         let asked = application.terms.clone();
@@ -149,7 +153,11 @@ impl Sharing<'_> {
     /// # Errors
     /// If it is not the caller's to decide.
     pub fn refuse(&self, application: &Application, reason: String) -> Result<Draft> {
-        self.ensure_is(application.dossier.provider_bureau, "refuse this application")?;
+        self.ensure_acts_as(
+            application.dossier.provider_bureau,
+            &application.dossier.provider,
+            "refuse this application",
+        )?;
         ensure_state(application, &[State::Waiting])?;
 
         let grantor = application.dossier.provider.clone();
@@ -162,7 +170,11 @@ impl Sharing<'_> {
     /// # Errors
     /// If it is not the caller's, or is decided.
     pub fn withdraw_application(&self, application: &Application, reason: String) -> Result<Draft> {
-        self.ensure_is(application.dossier.consumer_bureau, "withdraw this application")?;
+        self.ensure_acts_as(
+            application.dossier.consumer_bureau,
+            &application.terms.applicant,
+            "withdraw this application",
+        )?;
         ensure_state(application, &[State::Waiting, State::Lapsed])?;
 
         let withdrawal = ApplicationWithdrawn { application: citation(application), reason };

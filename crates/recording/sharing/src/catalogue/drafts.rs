@@ -76,8 +76,7 @@ impl Sharing<'_> {
 
         if let Some(taken) = self.entries_of(&codes).await?.first() {
             let CataloguePublished { data_set, provider, .. } = &taken.current;
-            let can_update =
-                taken.dossier.provider_bureau == self.client.bureau() && !taken.dossier.is_closed;
+            let can_update = self.is_own_entry(taken) && !taken.dossier.is_closed;
             let remedy = if can_update { "update that entry, or choose" } else { "choose" };
             return Err(Conflict.coded(
                 RefusalCode::CodeTaken,
@@ -144,7 +143,11 @@ impl Sharing<'_> {
 
     fn ensure_changeable(&self, entry: &Entry) -> Result<()> {
         let data_set = &entry.current.data_set;
-        self.ensure_is(entry.dossier.provider_bureau, &format!("change {data_set}"))?;
+        self.ensure_acts_as(
+            entry.dossier.provider_bureau,
+            &entry.current.provider,
+            &format!("change {data_set}"),
+        )?;
 
         if entry.dossier.is_closed {
             return Err(Conflict.coded(

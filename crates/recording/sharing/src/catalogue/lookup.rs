@@ -25,10 +25,15 @@ impl Sharing<'_> {
     /// # Errors
     /// If there is none, or several. The error has the nearest match.
     pub async fn entry(&self, typed: &str, provider: Option<BureauNumber>) -> Result<Entry> {
-        match self.find_entry(typed, provider).await? {
-            Some(entry) => Ok(entry),
-            None => Err(self.unknown_data_set(typed).await?),
-        }
+        self.sole_entry(typed, self.entries_called(typed, provider).await?).await
+    }
+
+    /// As [`Self::entry`]. If several have the name, only the caller's own count.
+    pub async fn own_entry(&self, typed: &str) -> Result<Entry> {
+        let mut found = self.entries_called(typed, self.client.bureau()).await?;
+        prefer(&mut found, |entry| self.is_own_entry(entry));
+
+        self.sole_entry(typed, found).await
     }
 
     /// As [`Self::entry`], but gives a code. That also works for a withheld entry, if the caller has a grant or
@@ -38,7 +43,7 @@ impl Sharing<'_> {
         typed: &str,
         provider: Option<BureauNumber>,
     ) -> Result<(String, Option<Entry>)> {
-        let entry = self.find_entry(typed, provider).await?;
+        let entry = self.choose_entry(typed, self.entries_called(typed, provider).await?)?;
         let code = full_codes(typed).ok().and_then(|codes| codes.into_iter().next());
 
         // Another bureau's title must not take over the code of a withheld entry.
@@ -111,7 +116,14 @@ impl Sharing<'_> {
         Ok(false)
     }
 
-    async fn find_entry(&self, typed: &str, provider: Option<BureauNumber>) -> Result<Option<Entry>> {
+    async fn sole_entry(&self, typed: &str, found: Vec<Entry>) -> Result<Entry> {
+        match self.choose_entry(typed, found)? {
+            Some(entry) => Ok(entry),
+            None => Err(self.unknown_data_set(typed).await?),
+        }
+    }
+
+    async fn entries_called(&self, typed: &str, provider: Option<BureauNumber>) -> Result<Vec<Entry>> {
         ensure_short("data set", typed)?;
 
         // A title need not be a valid code.
@@ -122,7 +134,7 @@ impl Sharing<'_> {
 
         // No other bureau's title may stand in for a full code.
         if typed.contains(':') {
-            return Ok(found.pop());
+            return Ok(found);
         }
 
         let request = ListDossiersRequest {
@@ -135,10 +147,13 @@ impl Sharing<'_> {
         found.sort_by_key(|entry| entry.dossier.first.leaf);
         found.dedup_by_key(|entry| entry.dossier.first.leaf);
         prefer(&mut found, |entry| entry.dossier.provider_bureau == provider);
+        Ok(found)
+    }
 
+    fn choose_entry(&self, typed: &str, mut found: Vec<Entry>) -> Result<Option<Entry>> {
         // Only its own provider's entry can succeed a withdrawn one.
-        let is_one_provider =
-            found.iter().all(|entry| entry.dossier.provider_bureau == found[0].dossier.provider_bureau);
+        let provider = |entry: &Entry| (entry.dossier.provider_bureau, self.is_own_entry(entry));
+        let is_one_provider = found.iter().all(|entry| provider(entry) == provider(&found[0]));
         if is_one_provider && found.len() <= NAMESAKES_MAX {
             prefer(&mut found, |entry| !entry.dossier.is_closed);
         }

@@ -242,7 +242,8 @@ impl Sharing<'_> {
     }
 
     fn ensure_grantor(&self, grant: &Grant) -> Result<()> {
-        self.ensure_is(grant.dossier.provider_bureau, &format!("change grant {}", grant.leaf()))?;
+        let action = format!("change grant {}", grant.leaf());
+        self.ensure_acts_as(grant.dossier.provider_bureau, &grant.authorisation.grantor, &action)?;
 
         if grant.is_revoked() {
             return Err(Conflict.coded(

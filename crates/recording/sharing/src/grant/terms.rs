@@ -50,7 +50,11 @@ impl Sharing<'_> {
         let entries = self.entries_of(&terms.data_sets).await?;
         for entry in &entries {
             let data_set = &entry.current.data_set;
-            self.ensure_is(entry.dossier.provider_bureau, &format!("grant {data_set}"))?;
+            self.ensure_acts_as(
+                entry.dossier.provider_bureau,
+                &entry.current.provider,
+                &format!("grant {data_set}"),
+            )?;
             ensure_shared(entry)?;
 
             if terms.grantor.is_empty() {
@@ -85,14 +89,13 @@ impl Sharing<'_> {
     }
 
     async fn change_data_sets(&self, known: Vec<String>, changes: &Changes) -> Result<Vec<String>> {
-        let own = Some(self.bureau()?);
         let mut data_sets = BTreeSet::from_iter(known);
 
         for name in distinct("data set", &changes.added_data_sets, DATA_SETS_MAX)? {
-            data_sets.insert(self.entry(name, own).await?.current.data_set);
+            data_sets.insert(self.own_entry(name).await?.current.data_set);
         }
         for name in distinct("data set", &changes.removed_data_sets, DATA_SETS_MAX)? {
-            let code = self.entry(name, own).await?.current.data_set;
+            let code = self.own_entry(name).await?.current.data_set;
             if !data_sets.remove(&code) {
                 return Err(Invalid.because(format!("{code} cannot be removed: the terms do not have it")));
             }

@@ -35,7 +35,7 @@ impl Sharing<'_> {
         }))
     }
 
-    /// A licence that the caller may change. The issuer is the caller's bureau, unless another name is typed.
+    /// A licence that the caller may change. The issuer is the caller's bureau or department, unless another name is typed.
     ///
     /// # Errors
     /// If the issuer or the number is unknown, or the licence is another bureau's.
@@ -68,7 +68,7 @@ impl Sharing<'_> {
 
             if let Some(licence) = licence {
                 let entitled = self.parties.owner(issuer).unwrap_or(licence.replayed.submitter);
-                self.ensure_is(Some(entitled), &format!("change {spelled}"))?;
+                self.ensure_acts_as(Some(entitled), issuer, &format!("change {spelled}"))?;
                 return Ok(Some(licence));
             }
             if !matches!(checked.state, State::Unknown | State::CannotTell) {

@@ -128,6 +128,12 @@ pub enum Terms {
 }
 
 impl Sharing<'_> {
+    /// The relying party of a check that is not recorded. A department's check must have one of its names.
+    #[must_use]
+    pub fn unnamed_party(&self) -> String {
+        self.any_department_name().unwrap_or_else(|| UNNAMED_PARTY.to_owned())
+    }
+
     /// Checks a use under each spelling of its issuer and number, and records nothing. Returns the first that the
     /// ledger knows, or else the first of all. `planned` completes the record of the use.
     pub async fn check_licence(
@@ -137,6 +143,7 @@ impl Sharing<'_> {
         planned: impl Fn(LicenceUsed) -> Record,
     ) -> Result<Checked> {
         let options = LicenceCheckOptions { record: false, freshness: self.freshness };
+        let relying = self.unnamed_party();
         let mut likeliest = None;
 
         for issuer in issuers {
@@ -144,7 +151,7 @@ impl Sharing<'_> {
                 let used = LicenceUsed {
                     licence: number.clone(),
                     issuer: issuer.clone(),
-                    relying: UNNAMED_PARTY.to_owned(),
+                    relying: relying.clone(),
                     ..LicenceUsed::default()
                 };
                 let check = Box::pin(self.client.check_licence(planned(used), options)).await?;

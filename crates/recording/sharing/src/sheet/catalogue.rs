@@ -74,8 +74,7 @@ impl Sharing<'_> {
 
         let wanted = EntryRow::read(self, row, &codes[0], known.as_ref())?;
         let is_foreign = |entry: &Entry| {
-            entry.dossier.provider_bureau != self.client.bureau()
-                && self.is_same_party(&entry.current.provider, &wanted.entry.provider)
+            !self.is_own_entry(entry) && self.is_same_party(&entry.current.provider, &wanted.entry.provider)
         };
         if known.as_ref().is_some_and(is_foreign) {
             return Ok(Err(Verdict::Skipped));
@@ -85,7 +84,7 @@ impl Sharing<'_> {
 
     async fn plan_entry(&self, group: &Group, row: &Row) -> Result<Planned> {
         let EntryRow { entry: wanted, is_withdrawn, reason } = group.wanted.clone();
-        let own = group.known.as_ref().filter(|entry| entry.dossier.provider_bureau == self.client.bureau());
+        let own = group.known.as_ref().filter(|entry| self.is_own_entry(entry));
 
         let Some(known) = own else {
             if is_withdrawn {

@@ -61,7 +61,7 @@ impl Sharing<'_> {
             for &risk in &present.risks {
                 agenda.add_risk(GrantAtRisk { grant, present, risk })?;
             }
-            if grant.dossier.provider_bureau == own {
+            if self.acts_as(grant.dossier.provider_bureau, &grant.authorisation.grantor) {
                 return Ok(());
             }
 

@@ -13,6 +13,7 @@ use super::{Deadlines, Due, End, ReplySelection, Task, TaskKind, Topic};
 use crate::application::{Application, State};
 use crate::calendar::Calendar;
 use crate::catalogue::EntryState;
+use crate::grant::Grant;
 use crate::objection::Objection;
 use crate::pages::Pages;
 use crate::recall::Recall;
@@ -169,6 +170,7 @@ impl Sharing<'_> {
     ) -> Result<()> {
         let consumer_bureau = selection.bureau.map_or(0, |bureau| bureau.0);
         let received = ListDossiersRequest { consumer_bureau, ..Default::default() };
+        let wants_own = selection.bureau == self.client.bureau();
 
         // The grantor's bureau confirms if none acts for the grantee.
         for (request, is_received) in [(received, true), (to_provider(selection), false)] {
@@ -177,15 +179,21 @@ impl Sharing<'_> {
             while let Some(mut page) = pages.next().await? {
                 page.retain(|dossier| dossier.consumer_bureau.is_some() == is_received);
                 for dossier in page {
-                    add(self.recall_task(&Recall::of(dossier)?, calendar).await?)?;
+                    let recall = Recall::of(dossier)?;
+                    let grant = self.recalled_grant(&recall).await?;
+
+                    // A department also reads the recalls that it has issued to a sibling.
+                    let grantee = grant.as_ref().map_or("", |grant| &grant.authorisation.grantee);
+                    if !wants_own || self.is_in_scope(grantee) {
+                        add(self.recall_task(&recall, grant, calendar).await?)?;
+                    }
                 }
             }
         }
         Ok(())
     }
 
-    async fn recall_task(&self, recall: &Recall, calendar: &Calendar) -> Result<Task> {
-        let grant = self.recalled_grant(recall).await?;
+    async fn recall_task(&self, recall: &Recall, grant: Option<Grant>, calendar: &Calendar) -> Result<Task> {
         let owed_by = recall.dossier.consumer_bureau.or(recall.dossier.provider_bureau);
         let is_owed = match grant.as_ref().zip(owed_by) {
             Some((grant, bureau)) => self.is_recall_owed(recall, grant, bureau).await?,

@@ -106,7 +106,7 @@ impl EntryRow {
 
 /// The provider of a row that names none.
 fn own_provider(sharing: &Sharing<'_>, known: Option<&Entry>) -> Result<String> {
-    match known.filter(|known| known.dossier.provider_bureau == sharing.client.bureau()) {
+    match known.filter(|known| sharing.is_own_entry(known)) {
         Some(known) => Ok(known.current.provider.clone()),
         None => sharing.own_party(None),
     }

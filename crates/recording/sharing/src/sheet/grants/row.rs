@@ -205,7 +205,7 @@ impl<'a> RowReader<'a> {
         Self { sharing, recorded, codes: HashMap::new() }
     }
 
-    /// `None` for a listed grant of another bureau.
+    /// `None` for a listed grant of another bureau or department.
     pub(super) async fn read(&mut self, index: usize, row: &Row) -> Result<Option<GrantRow>> {
         let mut cells = Cells { columns: COLUMNS, row, listed: Vec::new() };
         let state = cells.changed("state", State::parse)?.unwrap_or(State::Open);
@@ -221,9 +221,9 @@ impl<'a> RowReader<'a> {
                     return Ok(None);
                 }
                 None => {
-                    return Err(
-                        cells.fault("leaf", "your bureau gave no such grant: leave it empty for a new one")
-                    );
+                    let remedy =
+                        format!("{} gave no such grant: leave it empty for a new one", self.sharing.caller());
+                    return Err(cells.fault("leaf", &remedy));
                 }
                 position => position,
             }
@@ -291,8 +291,10 @@ impl<'a> RowReader<'a> {
         };
         if self.is_foreign(&grantor) {
             let name = sharing.label(&grantor);
+            let is_sibling = sharing.parties.owner(&grantor) == sharing.client.bureau();
+            let entitled = if is_sibling { "department" } else { "bureau" };
             return Err(Conflict.because(format!(
-                "only the bureau of {name} can give or change its grants: remove the row"
+                "only the {entitled} of {name} can give or change its grants: remove the row"
             )));
         }
 
@@ -316,7 +318,7 @@ impl<'a> RowReader<'a> {
 
     fn is_foreign(&self, grantor: &str) -> bool {
         let owner = self.sharing.parties.owner(grantor);
-        grantor == WITHHELD || owner.is_some() && owner != self.sharing.client.bureau()
+        grantor == WITHHELD || owner.is_some() && !self.sharing.owns_name(grantor)
     }
 
     /// Another bureau can give a grant in a name that has no owner.
@@ -395,12 +397,11 @@ impl<'a> RowReader<'a> {
     }
 
     async fn data_sets(&mut self, names: &[String]) -> Result<Vec<String>> {
-        let own = self.sharing.client.bureau();
         let mut found = BTreeSet::new();
 
         for name in distinct("data set", names, DATA_SETS_MAX)? {
             if !self.codes.contains_key(name) {
-                let code = self.sharing.entry(name, own).await?.current.data_set;
+                let code = self.sharing.own_entry(name).await?.current.data_set;
                 self.codes.insert(name.clone(), code);
             }
             found.insert(self.codes[name].clone());
