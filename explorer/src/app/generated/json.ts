@@ -516,9 +516,6 @@ other: number | null, other_name: string | null, type: FindingType, first_ms: nu
 
 export type PairVolume = Readonly<{ provider: number | null, provider_name: string | null, consumer: number | null, consumer_name: string | null, exchanges: number, served: number, data_sets: ReadonlyArray<DataSetVolume>, }>;
 
-/**
- * An end of 0 is open.
- */
 export type Pending = Readonly<{ id: string,
 /**
  * The first person's subject.
@@ -529,6 +526,9 @@ preparer: string,
  */
 record: string, }>;
 
+/**
+ * An end of 0 is open.
+ */
 export type Period = Readonly<{ from_ms: number, to_ms: number, }>;
 
 export type PeriodReport = Readonly<{ from: string, until: string, figures: { [key in string]: number | null }, shared_certificates: ReadonlyArray<SharedCertificate>, totals: Totals, days: ReadonlyArray<DayTotal>, facts: ReadonlyArray<BureauReporting>, late_paperwork: ReadonlyArray<LateBureau>,
