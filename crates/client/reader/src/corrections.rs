@@ -96,6 +96,8 @@ pub struct Corrections {
     pub(crate) fetched: BTreeSet<LeafIndex>,
     /// When the ledger accepted each bureau's last correction that is withheld.
     pub last_withheld: BTreeMap<u32, UnixMillis>,
+    /// The same for each bureau's last readable correction that makes a name a provider or a consumer.
+    pub last_naming: BTreeMap<(u32, String), UnixMillis>,
 }
 
 impl Corrections {
@@ -128,6 +130,10 @@ impl Corrections {
         let inherited = self.inherited(target, &correction);
 
         for (target, correction) in std::iter::once((target, correction)).chain(inherited) {
+            if matches!(correction.name(), "provider" | "consumer") {
+                let name = spelled(correction.name(), &correction.value);
+                self.last_naming.insert((correction.submitter.0, name), correction.accepted_at);
+            }
             if let Some(grant) = correction.cited() {
                 self.by_cited.entry(grant).or_default().insert(target);
             }

@@ -1,7 +1,7 @@
 //! Holds a department's calls to its scope. [`Department`] decides what lies in it.
 
 use http::{HeaderMap, HeaderValue};
-use muniment_core::acts_for::{self, HEADER};
+use muniment_core::acts_for::{self, HEADER, REFUSAL};
 use muniment_core::{ActsFor, Reason, record, v1};
 use muniment_proto::field_error::FieldError;
 use muniment_state_machine::{Department, OutOfScope};
@@ -33,14 +33,14 @@ pub(crate) fn confirmation(headers: &HeaderMap) -> Option<HeaderValue> {
 
 /// The refusal of a department's read.
 pub(crate) fn refusal(department: &Department, why: &str) -> Refused {
-    Refused::new(Reason::NotPermitted, format!("the caller acts only for {}: {why}", department.acts_for))
+    Refused::new(Reason::NotPermitted, format!("{REFUSAL} {}: {why}", department.acts_for))
 }
 
 /// Refuses a record that is not the caller's own to write.
 pub(crate) fn check_write(service: &Service, caller: &Caller, record: &v1::Record) -> Result<(), FieldError> {
     let Some(department) = caller.department() else { return Ok(()) };
     let refuse = |field: String, what: &str| {
-        let detail = format!("{what}; the caller acts only for {}", department.acts_for);
+        let detail = format!("{what}; {REFUSAL} {}", department.acts_for);
         Err(FieldError::new(Reason::NotPermitted, field, detail))
     };
 

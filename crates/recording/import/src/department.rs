@@ -10,9 +10,6 @@ use muniment_core::{BureauNumber, Reason};
 use muniment_proto::header::Freshness;
 use muniment_reader::Parties;
 
-/// The part of a node's message by which a refusal for the scope differs from one for the role.
-const SCOPE_REFUSAL: &str = "the caller acts only for";
-
 /// A client with a scoped certificate.
 #[derive(Clone)]
 pub(crate) struct Department {
@@ -41,5 +38,6 @@ impl Department {
 #[must_use]
 pub fn is_out_of_scope(error: &Error) -> bool {
     let Error::Refused(refusal) = error else { return false };
-    refusal.report.reason == Reason::NotPermitted && refusal.report.message.contains(SCOPE_REFUSAL)
+    refusal.report.reason == Reason::NotPermitted
+        && refusal.report.message.contains(muniment_core::acts_for::REFUSAL)
 }

@@ -30,7 +30,9 @@ impl Owners {
         owners
     }
 
-    pub(crate) const fn names(&self) -> &Names {
+    /// The index that the rules use.
+    #[must_use]
+    pub const fn names(&self) -> &Names {
         &self.names
     }
 

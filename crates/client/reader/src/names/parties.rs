@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::Client;
 use muniment_core::parties::Entry;
-use muniment_core::{ActsFor, BureauNumber, LeafIndex, RulesVersion};
+use muniment_core::{ActsFor, BureauNumber, RulesVersion};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::{BureauParties, ListPartiesResponse};
-use muniment_state_machine::state::names::{Names, PartyList};
 use muniment_state_machine::{Department, Owners};
 
 use crate::Result;
@@ -19,7 +18,6 @@ pub struct Parties {
     bureaus: Vec<BureauParties>,
     /// Who owns each name.
     pub owners: Owners,
-    names: Names,
 }
 
 impl Parties {
@@ -36,14 +34,7 @@ impl Parties {
 
     /// From the bureaus as `ListParties` gives them.
     pub fn new(has_lists: bool, bureaus: Vec<BureauParties>) -> Self {
-        let mut names = Names::default();
-        for known in &bureaus {
-            let list = known.leaf_index.map(|leaf| PartyList::of(&known.parties, LeafIndex(leaf)));
-            let own_names = known.own_names.iter().cloned();
-            names.add_bureau(BureauNumber(known.bureau), own_names, known.is_suspended, list);
-        }
-
-        Self { has_lists, owners: Owners::new(&bureaus), names, bureaus }
+        Self { has_lists, owners: Owners::new(&bureaus), bureaus }
     }
 
     /// Whether the rules in force know party lists.
@@ -80,7 +71,9 @@ impl Parties {
     #[must_use]
     pub fn is_own(&self, bureau: BureauNumber, acts_for: Option<&ActsFor>, name: &str) -> bool {
         match acts_for {
-            Some(acts_for) => Department { bureau, acts_for: acts_for.clone() }.has(name, &self.names),
+            Some(acts_for) => {
+                Department { bureau, acts_for: acts_for.clone() }.has(name, self.owners.names())
+            }
             None => self.owner(name) == Some(bureau),
         }
     }

@@ -183,8 +183,12 @@ impl Evaluator<'_> {
         claims.complete(context)?;
 
         // The viewpoint only decides about `missing` and `differs`, of which a view has only the replies.
-        let viewpoint =
-            Viewpoint { now: self.now, owns: &|_| true, corrected_at: &BTreeMap::new(), department_of: None };
+        let viewpoint = Viewpoint {
+            now: self.now,
+            owns: &|_| true,
+            corrections: &muniment_reader::Corrections::default(),
+            department_of: None,
+        };
         let is_for_citizen = self.citizens_bureau().is_some();
 
         let mut paired = Paired::default();

@@ -114,12 +114,7 @@ impl<'a> Evaluator<'a> {
         let Context { owners, corrections, department, .. } = &self.context;
         let department_of = department.as_ref().map(|own| own.bureau.0);
         let owns = |name: &str| self.source.owns(name, &owners.today);
-        work(&Viewpoint {
-            now: self.now,
-            owns: &owns,
-            corrected_at: &corrections.last_withheld,
-            department_of,
-        })
+        work(&Viewpoint { now: self.now, owns: &owns, corrections, department_of })
     }
 
     /// A read by name sees no stubs of others. Where one could change a single report's status, this looks for the first.

@@ -77,6 +77,9 @@ fn a_half_that_its_bureau_has_corrected_from_a_siblings_is_not_missing() {
     let health_misses = |model: &Model| inbox(model, &[HEALTH], "missing").len();
     assert_eq!(health_misses(&model), 1);
 
+    model.add(HEFEI, &correction(NOW, half, "rows", "7"));
+    assert_eq!(health_misses(&model), 1, "a sibling's other corrections hide nothing");
+
     model.add(HEFEI, &correction(NOW, half, "consumer", HEALTH));
     assert_eq!(inbox(&model, &[], "missing").len(), 0);
     assert_eq!(health_misses(&model), 0);

@@ -15,6 +15,8 @@ pub const ENTRIES_MAX: usize = 8;
 pub const URI_SEGMENT: &str = "acts-for";
 /// With this header a caller narrows its own scope, and a node confirms that it has applied that scope.
 pub const HEADER: &str = "muniment-acts-for";
+/// Precedes the scope in the message of every refusal for it. Importers tell such a refusal by these words.
+pub const REFUSAL: &str = "the caller acts only for";
 /// How many letters of an importer's stream depend on its certificate's name.
 const IMPORT_LETTERS: usize = 8;
 

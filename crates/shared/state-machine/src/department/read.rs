@@ -2,7 +2,7 @@
 
 use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
-use muniment_core::{Kind, LeafIndex, Nature, record, v1};
+use muniment_core::{Kind, LeafIndex, Nature, record, spelling, v1};
 
 use super::{Department, Target, index_of};
 use crate::may_read::{FOLLOWED_MAX, Leaves, MayRead, has_common_catalogue, may_read_change};
@@ -80,6 +80,10 @@ impl Department {
                 self.has(&body.processor, names) || is_party_of_application(body.application)
             }
             Some(Body::LegalHoldSet(body)) => self.provides(&body.data_set, state),
+            // The department must know that a record which it cannot read has become its own.
+            Some(Body::Corrected(body)) => {
+                spelling::identifier(&spelling::text(&body.value)).is_ok_and(|name| self.has(&name, names))
+            }
             Some(Body::LedgerRead(body)) => self.has(&body.reader, names),
             _ => false,
         }

@@ -5,10 +5,12 @@ use std::collections::BTreeSet;
 use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::AuthorisationGranted;
+use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex};
 use muniment_findings::follow_up::Reply;
 use muniment_findings::grants::{DECISIONS, stated_terms};
 use muniment_findings::packed;
+use muniment_reader::corrections::spelled;
 use muniment_reader::licence_records::decided_licence;
 use muniment_reader::{DAY_MS, Result};
 use muniment_state_machine::rules::LICENCE_DECISIONS;
@@ -50,6 +52,12 @@ impl Batch<'_> {
             return self.note_withheld(kind, found);
         }
 
+        if self.may_give_own_name(found) {
+            let schedule = &mut self.memory.state.schedule;
+            schedule.mark_if(Cause::WithheldCorrection, |_, judged| {
+                judged.notes.singles.iter().any(Option::is_some)
+            });
+        }
         if let Some(reply) = Reply::of(found).filter(|reply| reply.note.is_for_all) {
             let answered = (reply.bureau, reply.note.kind);
             self.memory
@@ -58,6 +66,15 @@ impl Batch<'_> {
                 .mark_if(Cause::ReplyForAll, |_, judged| judged.notes.answerable.contains(&answered));
         }
         self.note_decision(found, false)
+    }
+
+    /// Whether a record is a correction that may make a withheld report a department's own.
+    fn may_give_own_name(&self, found: &LedgerRecord) -> bool {
+        let Some(Body::Corrected(correction)) = found.record.as_ref().and_then(|record| record.body.as_ref())
+        else {
+            return false;
+        };
+        self.scene.ledger.acts_for().is_some() && self.scene.owns(&spelled("provider", &correction.value))
     }
 
     fn note_withheld(&mut self, kind: Kind, found: &LedgerRecord) -> Result<()> {

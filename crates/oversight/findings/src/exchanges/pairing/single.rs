@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use muniment_client::LedgerRecord;
 use muniment_core::limits::LATE_REPORT_MS;
 use muniment_core::{Kind, UnixMillis};
-use muniment_reader::DAY_MS;
+use muniment_reader::{Corrections, DAY_MS};
 
 use crate::exchanges::days::{DaySet, Days, margin_ms};
 use crate::exchanges::exchange::{Exchange, Status};
@@ -17,8 +17,7 @@ pub(crate) struct Viewpoint<'a> {
     pub(crate) now: UnixMillis,
     /// Whether the caller can read every record that has this name.
     pub(crate) owns: &'a dyn Fn(&str) -> bool,
-    /// When the ledger accepted each bureau's last correction that is withheld from the caller.
-    pub(crate) corrected_at: &'a BTreeMap<u32, UnixMillis>,
+    pub(crate) corrections: &'a Corrections,
     /// The caller's bureau, if the caller is only a department of it.
     pub(crate) department_of: Option<u32>,
 }
@@ -42,7 +41,15 @@ impl Viewpoint<'_> {
     /// Whether a withheld correction may have given those parties to a record of the other side.
     fn may_lack_correction(&self, report: &Report) -> bool {
         let earliest = UnixMillis(report.from_ms.saturating_sub(margin_ms(report.is_delivery)));
-        let corrected_at = report.other().owner.and_then(|owner| self.corrected_at.get(&owner));
+        let other = report.other();
+        let Some(owner) = other.owner else { return false };
+
+        // A department reads each correction by which its bureau names it, though not the corrected record.
+        let corrected_at = if self.department_of == Some(owner) && (self.owns)(&other.name) {
+            self.corrections.last_naming.get(&(owner, other.name.clone()))
+        } else {
+            self.corrections.last_withheld.get(&owner)
+        };
         corrected_at.is_some_and(|at| *at >= earliest)
     }
 }

@@ -153,7 +153,7 @@ fn reconcile(first_leaf: u64, drafts: &[Draft], caller: Option<u32>) -> Vec<Exch
     let viewpoint = Viewpoint {
         now: UnixMillis(START + 10 * DAY_MS),
         owns: &owns,
-        corrected_at: &BTreeMap::new(),
+        corrections: &muniment_reader::Corrections::default(),
         department_of: None,
     };
     let collect = |exchange| {
