@@ -81,19 +81,23 @@ impl Certificate {
             .map_err(|error| format!("cannot parse the certificate: {error}"))?;
 
         let names = parsed.subject_alternative_name().ok().flatten();
-        let uri = names.iter().flat_map(|names| &names.value.general_names).find_map(|name| match name {
-            GeneralName::URI(uri) if uri.starts_with(SCHEME) => Some(*uri),
-            _ => None,
-        });
+        let mut uris =
+            names.iter().flat_map(|names| &names.value.general_names).filter_map(|name| match name {
+                GeneralName::URI(uri) => Some(*uri),
+                _ => None,
+            });
+        let uri = uris.next().filter(|_| uris.next().is_none());
         let (id, acts_for) = ActsFor::split_uri(uri.unwrap_or_default())
             .map_err(|error| format!("the certificate's scope is invalid: {error}"))?;
 
         let (trust_domain, path) = id
             .strip_prefix(SCHEME)
             .and_then(|id| id.split_once('/'))
+            .filter(|(_, path)| path.matches('/').count() <= 1)
             .ok_or("the first certificate has no URI of the form spiffe://<trust domain>/client/<name>")?;
         let outside = path
             .strip_prefix("outside/")
+            .filter(|_| acts_for.is_none())
             .and_then(|name| name.parse().ok().map(BureauNumber).filter(|bureau| bureau.to_string() == name));
 
         let millis = |time: ASN1Time| u64::try_from(time.timestamp()).unwrap_or(0) * 1_000;

@@ -250,7 +250,11 @@ pub(crate) fn uri_of(der: &CertificateDer<'_>) -> Result<String, CertificateName
 /// The trust domain of a canonical `spiffe://<trust domain>/<role>/<name>`. A given `role` must match.
 pub(crate) fn trust_domain(uri: &str, role: Option<&str>) -> Result<String, CertificateNameError> {
     let wrong = || CertificateNameError::Name(uri.chars().take(120).collect());
-    let (id, _) = ActsFor::split_uri(uri)?;
+    let (id, acts_for) = ActsFor::split_uri(uri)?;
+    // Neither a node nor an outside bureau has a scope.
+    if role.is_some() && acts_for.is_some() {
+        return Err(wrong());
+    }
     let parts: Vec<&str> = id.strip_prefix("spiffe://").ok_or_else(wrong)?.split('/').collect();
 
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
@@ -342,6 +346,7 @@ mod tests {
             "spiffe://hefei.example/client/erp",
             "spiffe://hefei.example/node",
             "spiffe://hefei.example/node/1/2",
+            "spiffe://hefei.example/node/1/acts-for/org_3Aa",
             "spiffe://hefei.example:443/node/1",
             "spiffe://x@hefei.example/node/1",
             "SPIFFE://hefei.example/node/1",

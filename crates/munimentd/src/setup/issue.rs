@@ -143,7 +143,14 @@ pub(super) fn keep(dir: &Path, file: &str, issued: Issued) -> anyhow::Result<Str
         dir.join(format!("issued/{file}-{}.pem", &Suite::Sha256.hash(&[text]).to_string()[..16]))
     };
     let certificate = dir.join(format!("{file}.pem"));
-    let previous = read_small(&certificate).ok().map(|text| copy(&text)).filter(|copy| copy.exists());
+
+    // One that was installed by hand has no copy yet, and stays valid too.
+    let previous_text = read_small(&certificate).ok().and_then(|text| String::from_utf8(text).ok());
+    let previous = previous_text.as_ref().map(|text| copy(text.as_bytes()));
+    if let Some((previous, text)) = previous.as_ref().filter(|copy| !copy.exists()).zip(previous_text) {
+        write(previous, &text)?;
+    }
+
     let own = own_founder(dir)?;
     let is_revoked = revoke::is_revoked(dir, &own, file);
 

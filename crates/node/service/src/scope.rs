@@ -1,8 +1,9 @@
 //! Holds a department's calls to its scope. [`Department`] decides what lies in it.
 
 use http::{HeaderMap, HeaderValue};
-use muniment_core::acts_for::{self, HEADER, REFUSAL};
+use muniment_core::acts_for::{self, CONSOLE_SYSTEM, HEADER, REFUSAL};
 use muniment_core::{ActsFor, Reason, record, v1};
+use muniment_peer::tls::Role;
 use muniment_proto::field_error::FieldError;
 use muniment_state_machine::{Department, OutOfScope};
 
@@ -21,7 +22,7 @@ pub(crate) fn narrowed(caller: Caller, headers: &HeaderMap) -> ApiResult<Caller>
         return Err(Refused::new(Reason::NotPermitted, format!("the role {} has no scope", caller.role)));
     }
     match caller.department().filter(|own| !own.acts_for.includes(&stated)) {
-        Some(own) => Err(refusal(&own, &format!("it cannot act for {stated}"))),
+        Some(own) => Err(refusal(&own, "the stated scope is wider than the certificate's")),
         None => Ok(Caller { acts_for: Some(stated), ..caller }),
     }
 }
@@ -33,7 +34,7 @@ pub(crate) fn confirmation(headers: &HeaderMap) -> Option<HeaderValue> {
 
 /// The refusal of a department's read.
 pub(crate) fn refusal(department: &Department, why: &str) -> Refused {
-    Refused::new(Reason::NotPermitted, format!("{REFUSAL} {}: {why}", department.acts_for))
+    Refused::new(Reason::NotPermitted, format!("{why}; {REFUSAL} {}", department.acts_for))
 }
 
 /// Refuses a record that is not the caller's own to write.
@@ -47,6 +48,12 @@ pub(crate) fn check_write(service: &Service, caller: &Caller, record: &v1::Recor
     if record.stream.as_ref().is_some_and(|stream| !acts_for::owns_stream(&caller.name, &stream.id)) {
         let what = format!("must begin with {}", acts_for::stream_prefix(&caller.name));
         return refuse("record.stream.id".to_owned(), &what);
+    }
+
+    // Otherwise it could copy a person's tag from a sibling's record, and act in that person's name.
+    let is_by_staff = record.actor.as_ref().is_some_and(|actor| actor.system == CONSOLE_SYSTEM);
+    if is_by_staff && !matches!(caller.role, Role::Console | Role::Clerk) {
+        return refuse("record.actor.system".to_owned(), "is only for a console");
     }
 
     let body = format!("record.{}", record::kind(record).map_or("body", |kind| kind.row().name));

@@ -30,7 +30,8 @@ type Provided = (String, String);
 pub struct GrantFacts {
     /// The time to ask about, unless it is the ledger's present.
     past: Option<UnixMillis>,
-    wanted_data_sets: BTreeSet<Provided>,
+    /// Each with the recipients of its grants.
+    wanted_data_sets: BTreeMap<Provided, BTreeSet<String>>,
     wanted_rows: BTreeSet<LeafIndex>,
     /// `None` if the member has declined to say.
     is_shared: BTreeMap<Provided, Option<bool>>,
@@ -47,7 +48,11 @@ impl GrantFacts {
     /// Notes what a grant's state at a time depends on.
     pub fn want(&mut self, authorisation: &Authorisation, at: UnixMillis) {
         let unknown = provided(authorisation, at).filter(|key| !self.is_shared.contains_key(key));
-        self.wanted_data_sets.extend(unknown);
+        for key in unknown {
+            let processors = authorisation.versions.iter().map(|version| &version.processor);
+            let recipients = processors.chain([&authorisation.grantee]).cloned();
+            self.wanted_data_sets.entry(key).or_default().extend(recipients);
+        }
 
         if has_quota(authorisation, at) {
             self.want_rows(authorisation);
@@ -66,8 +71,9 @@ impl GrantFacts {
     pub async fn read(&mut self, ledger: Ledger<'_>) -> Result<()> {
         let past = self.past;
         let data_sets = stream::iter(std::mem::take(&mut self.wanted_data_sets));
-        let checks =
-            data_sets.map(|key| async move { is_shared(ledger, &key, past).await.map(|is| (key, is)) });
+        let checks = data_sets.map(|(key, recipients)| async move {
+            is_shared(ledger, &key, &recipients, past).await.map(|is| (key, is))
+        });
 
         let mut checks = checks.buffer_unordered(CONCURRENCY).boxed();
         while let Some((key, is_shared)) = checks.try_next().await? {
@@ -148,12 +154,16 @@ fn provided(authorisation: &Authorisation, at: UnixMillis) -> impl Iterator<Item
 async fn is_shared(
     ledger: Ledger<'_>,
     (provider, data_set): &Provided,
+    recipients: &BTreeSet<String>,
     past: Option<UnixMillis>,
 ) -> Result<Option<bool>> {
+    // A department's check must name one of its parties.
+    let own = recipients.iter().find(|name| ledger.client.acts_for().is_some_and(|scope| scope.covers(name)));
+
     let access = AccessExecuted {
         side: Side::Provider.into(),
         provider: provider.clone(),
-        consumer: ANY_CONSUMER.to_owned(),
+        consumer: own.map_or(ANY_CONSUMER, String::as_str).to_owned(),
         data_set: data_set.clone(),
         outcome: Outcome::Succeeded.into(),
         ..AccessExecuted::default()

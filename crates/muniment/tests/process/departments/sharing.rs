@@ -59,6 +59,7 @@ fn siblings_each_decide_and_owe_only_their_own_part() {
         |context, side| city.json(context, &format!("authorisation list {side}")).as_array().unwrap().len();
     assert_eq!([count("health", "--given"), count("health", "--held")], [0, 1]);
     assert_eq!([count("police", "--given"), count("police", "--held")], [1, 0]);
+    assert_eq!(city.column("health", "authorisation list --held", "state"), json!(["in force"]));
     assert_eq!(city.column("health", "waiting", "action"), json!(["granted"]));
     assert_eq!(city.json("police", "waiting"), json!([]));
     city.expect_not_its_own("health", &format!("authorisation revoke {grant}"));

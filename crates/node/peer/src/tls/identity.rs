@@ -117,6 +117,10 @@ impl SpiffeId {
     /// # Errors
     /// If it is no such ID, or its role or scope is invalid.
     pub fn parse(uri: &str) -> Result<Self, IdentityError> {
+        if uri.len() > ID_BYTES_MAX {
+            return Err(IdentityError::NotSpiffe(shown(uri)));
+        }
+
         let (id, acts_for) = ActsFor::split_uri(uri)?;
         let [trust_domain, segment, name] = segments(id)?;
         let role = Role::of_segment(segment).ok_or_else(|| IdentityError::UnknownRole(shown(segment)))?;
@@ -232,7 +236,7 @@ fn only_uri(der: &[u8]) -> Result<String, IdentityError> {
 /// The trust domain, the role and the name of a canonical ID.
 fn segments(uri: &str) -> Result<[&str; 3], IdentityError> {
     let not_spiffe = || IdentityError::NotSpiffe(shown(uri));
-    let rest = uri.strip_prefix("spiffe://").filter(|_| uri.len() <= ID_BYTES_MAX).ok_or_else(not_spiffe)?;
+    let rest = uri.strip_prefix("spiffe://").ok_or_else(not_spiffe)?;
     match rest.split('/').collect::<Vec<_>>()[..] {
         [trust_domain, role, name] if is_segment(trust_domain) && is_segment(name) => {
             Ok([trust_domain, role, name])

@@ -141,7 +141,7 @@ pub enum Refusal {
     #[error("the certificate of {id} {}", describe(error))]
     Chain {
         /// The name in the certificate.
-        id: SpiffeId,
+        id: Box<SpiffeId>,
         /// webpki's error.
         error: webpki::Error,
     },
@@ -175,7 +175,7 @@ pub enum Refusal {
     #[error("{found} responded instead of {expected}")]
     OtherNode {
         /// The node that was called.
-        expected: SpiffeId,
+        expected: Box<SpiffeId>,
         /// The node that responded.
         found: SpiffeId,
     },
@@ -371,7 +371,7 @@ impl Trust {
         }
 
         match refusal {
-            Some(error) => Err(Refusal::Chain { id, error }),
+            Some(error) => Err(Refusal::Chain { id: Box::new(id), error }),
             None => Err(IdentityError::UnknownTrustDomain(id.trust_domain).into()),
         }
     }

@@ -115,7 +115,7 @@ impl ServerCertVerifier for NodeVerifier {
         let found =
             self.trust.verify_by(self.lists, &chain, Purpose::Server, now).map_err(alert)?.spiffe_id();
         if found != self.expected {
-            return Err(alert(Refusal::OtherNode { expected: self.expected.clone(), found }));
+            return Err(alert(Refusal::OtherNode { expected: Box::new(self.expected.clone()), found }));
         }
         Ok(ServerCertVerified::assertion())
     }

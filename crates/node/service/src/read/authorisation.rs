@@ -85,7 +85,7 @@ fn within_limit(
 /// The error for a caller that may not read an authorisation.
 pub(crate) fn not_a_party(caller: &Reader) -> Refused {
     if let Some(department) = &caller.department {
-        return scope::refusal(department, "none of those is a party to the authorisation");
+        return scope::refusal(department, "the authorisation has no party in scope");
     }
 
     let message = "the caller's bureau is not a party to the authorisation, an auditor or a supervisor";

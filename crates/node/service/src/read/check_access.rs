@@ -239,7 +239,7 @@ pub(super) fn checked_plan(
     if let Some(department) = &caller.department
         && !department.is_named_in(&record, view.state.names())
     {
-        return Err(scope::refusal(department, "a check must name one of those parties"));
+        return Err(scope::refusal(department, "a check must name a party in scope"));
     }
 
     check_licence(service, &record).map_err(FieldError::from)?;

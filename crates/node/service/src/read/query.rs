@@ -128,7 +128,8 @@ async fn permitted(
 
     let asked = question.clone();
     if let Some(department) = caller.department.clone().filter(|_| !is_filtered) {
-        let why = "name one of those parties as the provider or the consumer, or an authorisation of theirs";
+        let why =
+            "the question must name a party in scope as the provider or the consumer, or its authorisation";
         return read_state(Arc::clone(view), move |state| {
             department.may_ask(&asked, state).ok_or_else(|| scope::refusal(&department, why))
         })

@@ -89,6 +89,19 @@ fn access(provider: &str, consumer: &str, authorisation: Option<Leaf>) -> record
     }
 }
 
+fn of_many(access: records::AccessExecuted) -> records::AccessExecuted {
+    records::AccessExecuted { subjects: 9, subject_set: vec![9; 32], ..access }
+}
+
+fn listed(exchange: &str) -> records::SubjectsListed {
+    records::SubjectsListed {
+        exchange: exchange.into(),
+        side: records::Side::Provider.into(),
+        subject_set: vec![9; 32],
+        subject_tags: vec![vec![1; 32]],
+    }
+}
+
 fn application(applicant: &str, data_set: &str) -> Body {
     let Some(Body::SharingApplied(specimen)) = example(Kind::SharingApplied).body else { unreachable!() };
     let data_sets = vec![data_set.into()];
@@ -200,8 +213,11 @@ impl Scene {
                 (body.authorisation, body.effective_ms) = (grant(), now().0 + 1)
             }
             Body::AuthorisationRevoked(body) => (body.authorisation, body.effective_ms) = (grant(), now().0),
-            Body::AccessExecuted(body) => *body = access(HEALTH, CLINIC, grant()),
-            Body::SubjectsListed(_) => record.references = vec![report().unwrap().index],
+            Body::AccessExecuted(body) => *body = of_many(access(HEALTH, CLINIC, grant())),
+            Body::SubjectsListed(body) => {
+                *body = listed(EXCHANGE);
+                record.references = vec![report().unwrap().index];
+            }
             Body::DataDelivered(body) => {
                 (body.provider, body.consumer, body.authorisation) = (health(), CLINIC.into(), grant())
             }
@@ -451,6 +467,45 @@ async fn a_department_cannot_act_through_what_its_own_record_refers_to() {
     police.submit(submit(&scene.record(1, correction(own, "consumer", HEALTH)))).await.unwrap();
     let mut tax = scene.department(1, 1, TAX).await;
     tax.submit(submit(&scene.record(1, reply(own, "accept outside-grant")))).await.unwrap();
+    scene.cluster.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_department_cannot_speak_for_a_sibling_that_it_works_with() {
+    let scene = Scene::start().await;
+    let used = |relying: &str| {
+        let Some(Body::LicenceUsed(specimen)) = example(Kind::LicenceUsed).body else { unreachable!() };
+        let (issuer, relying) = (HEALTH.into(), relying.into());
+        Body::LicenceUsed(records::LicenceUsed { issuer, relying, authorisation: None, ..specimen })
+    };
+    let siblings_use = scene.write(1, used(POLICE)).await;
+    let clinics_use = scene.write(1, used(CLINIC)).await;
+    let own = scene.write(1, Body::AccessExecuted(of_many(access(HEALTH, CLINIC, None)))).await;
+
+    let processed = terms(CLINIC, POLICE, "dataset:beds");
+    let processed = records::AuthorisationGranted { processor: HEALTH.into(), quota_rows: 10, ..processed };
+    let authorisation = scene.write(2, Body::AuthorisationGranted(processed)).await;
+    let side = records::Side::Consumer.into();
+    let Some(Body::DataDestroyed(destroyed)) = example(Kind::DataDestroyed).body else { unreachable!() };
+
+    let bodies = [
+        used(POLICE),
+        correction(siblings_use, "relying", CLINIC),
+        correction(clinics_use, "relying", POLICE),
+        Body::AccessExecuted(records::AccessExecuted { side, ..access(CLINIC, HEALTH, authorisation) }),
+        Body::DataDestroyed(records::DataDestroyed { consumer: HEALTH.into(), authorisation, ..destroyed }),
+    ];
+    let list = scene.record(1, Body::SubjectsListed(listed("another")));
+    let list = Record { references: vec![own.unwrap().index], ..list };
+    let actor = Some(records::Actor { system: "system:console".into(), ..Default::default() });
+    let by_staff = Record { actor, ..scene.record(1, used(HEALTH)) };
+
+    let mut health = scene.department(1, 1, HEALTH).await;
+    for record in bodies.map(|body| scene.record(1, body)).into_iter().chain([list, by_staff]) {
+        let result = health.submit(submit(&record)).await;
+        assert!(is_out_of_scope(&result, HEALTH), "{record:?}: {result:?}");
+    }
+    health.submit(submit(&scene.record(1, used(CLINIC)))).await.unwrap();
     scene.cluster.stop().await;
 }
 

@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use muniment_core::acts_for::CONSOLE_SYSTEM;
 use muniment_core::leaf::Content;
 use muniment_core::tag::{Person, TagKeys, Year};
 use muniment_core::v1::{Actor, AuthenticationMethod};
@@ -15,7 +16,6 @@ use crate::Error;
 use crate::api::Api;
 use crate::failure::{Code, Failure};
 
-const SYSTEM: &str = "system:console";
 /// So many bytes of a blind say that there was a second person. The others say who.
 const MARK_BYTES: usize = 6;
 
@@ -83,7 +83,7 @@ impl Console {
 
 pub(super) fn actor(tag: [u8; 32]) -> Actor {
     let authentication = AuthenticationMethod::Federated.into();
-    Actor { system: SYSTEM.to_owned(), tag: tag.to_vec(), authentication, ..Actor::default() }
+    Actor { system: CONSOLE_SYSTEM.to_owned(), tag: tag.to_vec(), authentication, ..Actor::default() }
 }
 
 /// What a person has left behind.
@@ -124,7 +124,8 @@ pub async fn who(api: &Api, settings: &Settings, trace: Trace) -> Result<Vec<Opt
 
     // Another bureau can copy a tag into a record of its own.
     let is_own = found.stub.submitter == keys.bureau();
-    let actor = found.record.and_then(|record| record.actor).filter(|actor| is_own && actor.system == SYSTEM);
+    let actor =
+        found.record.and_then(|record| record.actor).filter(|actor| is_own && actor.system == CONSOLE_SYSTEM);
     let (Some(actor), Content::Open { blind, record }) = (actor, found.content) else {
         return Err(UsageError(format!("leaf {leaf} was not written by this bureau's console")).into());
     };

@@ -4,6 +4,7 @@
 //! and no other lookup, and only the bureau's keys can test whom it is about.
 
 use muniment_client::{Batch, Client, LedgerRecord};
+use muniment_core::identifier::Identifier;
 use muniment_core::leaf::Content;
 use muniment_core::tag::{Person, TagKeys, Year};
 use muniment_core::v1::record::Body;
@@ -59,15 +60,17 @@ impl Lookup<'_> {
         Ok(digests.iter().any(|(_, digest)| digest[..] == read.digest))
     }
 
-    /// A department's first name, or else the bureau's.
+    /// A department's first name or prefix, or else the bureau's name.
     async fn reader(&self, ledger: &Ledger<'_>) -> muniment_reader::Result<String> {
         let bureau = self.keys.bureau();
         let parties = Parties::read(ledger.client, ledger.freshness).await?;
 
-        let mut names = ledger.client.acts_for().and_then(ActsFor::names).into_iter().flatten();
-        let department = names.find(|name| parties.owner(name) == Some(bureau));
-        let name = department.or_else(|| parties.of(bureau)?.own_names.first());
-        Ok(name.cloned().unwrap_or_else(|| format!("bureau:{bureau}")))
+        let entries = ledger.client.acts_for().into_iter().flat_map(ActsFor::entries);
+        let is_name = |name: &&str| Identifier::parse(name).is_ok() && parties.owner(name) == Some(bureau);
+        let department = entries.map(|entry| entry.trim_end_matches('*')).find(is_name);
+
+        let name = department.or_else(|| Some(parties.of(bureau)?.own_names.first()?.as_str()));
+        Ok(name.map_or_else(|| format!("bureau:{bureau}"), str::to_owned))
     }
 
     fn prepare(&self, client: &Client, reader: String) -> Result<Batch, RequestError> {

@@ -9,7 +9,7 @@ use crate::Suite;
 use crate::parties::{Entry, EntryError};
 use crate::record::is_import_stream;
 
-/// The most entries in a scope. However they are spelled, they then fit into a SPIFFE ID.
+/// The most entries in a scope. However they are spelled, they then take at most 1,511 of a SPIFFE ID's 2,048 bytes.
 pub const ENTRIES_MAX: usize = 8;
 /// The segment of a SPIFFE ID that follows the name, and precedes the entries.
 pub const URI_SEGMENT: &str = "acts-for";
@@ -17,6 +17,8 @@ pub const URI_SEGMENT: &str = "acts-for";
 pub const HEADER: &str = "muniment-acts-for";
 /// Precedes the scope in the message of every refusal for it. Importers tell such a refusal by these words.
 pub const REFUSAL: &str = "the caller acts only for";
+/// The actor's system in what a console's staff write. A department's other certificates cannot state it.
+pub const CONSOLE_SYSTEM: &str = "system:console";
 /// How many letters of an importer's stream depend on its certificate's name.
 const IMPORT_LETTERS: usize = 8;
 

@@ -73,6 +73,11 @@ impl<L: Leaves> Writer<'_, L> {
         self.citation(record, cited(record))
     }
 
+    /// Whether a recorded statement is the department's. Any department can record a lookup in its bureau's name.
+    fn is_own(&self, record: &v1::Record) -> bool {
+        !matches!(record.body, Some(Body::LedgerRead(_))) && self.statement(record).is_ok()
+    }
+
     /// Judges who speaks in a record, and returns the field that names the speaker, if one does.
     fn own_side(&self, record: &v1::Record) -> Result<Option<&'static str>, OutOfScope> {
         let party = |field, name: &str| {
@@ -95,9 +100,11 @@ impl<L: Leaves> Writer<'_, L> {
             | Body::LicenceChanged(v1::LicenceChanged { issuer, .. })
             | Body::LicenceSuspended(v1::LicenceSuspended { issuer, .. })
             | Body::LicenceRevoked(v1::LicenceRevoked { issuer, .. }) => party("issuer", issuer),
-            Body::LicenceUsed(body) => {
-                party("relying", &body.relying).or_else(|error| party("issuer", &body.issuer).or(Err(error)))
+            // An issuer may report another bureau's use. A sibling's would count as that sibling's own word.
+            Body::LicenceUsed(body) if self.has(&body.issuer) && !self.is_of_bureau(&body.relying) => {
+                Ok(Some("issuer"))
             }
+            Body::LicenceUsed(body) => party("relying", &body.relying),
             Body::SharingApplied(body) => party("applicant", &body.applicant),
             Body::CatalogueUpdated(v1::CatalogueUpdated { entry: Some(entry) }) => {
                 self.provides([&entry.data_set], "data_set")?;
@@ -157,13 +164,18 @@ impl<L: Leaves> Writer<'_, L> {
 
         let gave = self.has(&grant.grantor);
         let receives = self.department.receives_under(grant, self.state.names());
-        // A sibling's grant has a counter for its own reports as the provider.
+
+        // The ledger counts by bureau. So a processor or a further provider would use a sibling's rows, or confirm its recall.
+        let speaks_for_grantee = receives && !self.is_sibling(&grant.grantee);
+        let has_quota = grant.versions.iter().any(|version| version.quota_rows > 0);
         let passes_on = receives && !self.is_sibling(&grant.grantor);
 
         let is_own = match &record.body {
-            Some(Body::AccessExecuted(body)) if body.side() == v1::Side::Consumer => receives,
+            Some(Body::AccessExecuted(body)) if body.side() == v1::Side::Consumer => {
+                speaks_for_grantee || receives && !has_quota
+            }
             Some(Body::AccessExecuted(_) | Body::DataDelivered(_)) => gave || passes_on,
-            Some(Body::UsageReported(_) | Body::DataDestroyed(_)) => receives,
+            Some(Body::UsageReported(_) | Body::DataDestroyed(_)) => speaks_for_grantee,
             Some(Body::LicenceUsed(_)) => gave || receives,
             _ => gave,
         };
@@ -177,7 +189,8 @@ impl<L: Leaves> Writer<'_, L> {
 
         for index in targets {
             let target = self.submitted(Some(index))?;
-            are_own &= target.is_some_and(|target| self.own_side(&target.record).is_ok());
+            are_own &= target
+                .is_some_and(|target| self.is_own(&target.record) && belongs_to(record, &target.record));
         }
         Ok(require(are_own, field))
     }
@@ -202,8 +215,7 @@ impl<L: Leaves> Writer<'_, L> {
     }
 
     fn corrected(&self, original: &v1::Record, field: &str, value: &str) -> Judged {
-        let foreign = |_| OutOfScope::Reference("target");
-        let speaker = self.own_side(original).map_err(foreign)?;
+        let speaker = self.own_side(original).map_err(|_| OutOfScope::Reference("target"))?;
 
         let is_report = matches!(
             original.body,
@@ -215,12 +227,14 @@ impl<L: Leaves> Writer<'_, L> {
             require(cited.is_some() || !value.contains(char::is_numeric), "value")?;
             return self.citation(original, cited);
         }
-        self.citation(original, cited(original)).map_err(foreign)?;
+        require(self.is_own(original), "target")?;
 
         if REDIRECTING.contains(&field) || !is_report && matches!(field, "authorisation" | "data_set") {
             return Err(OutOfScope::Kind);
         }
-        if speaker == Some(field) && !self.has(value) {
+
+        let may_be_any_party = speaker != Some(field) && field != "relying";
+        if !may_be_any_party && !self.has(value) {
             return Err(OutOfScope::Party("value"));
         }
         Ok(())
@@ -271,13 +285,14 @@ impl<L: Leaves> Writer<'_, L> {
     /// Whether a finding in a record that concerns the department is its own, even if a sibling is the other party.
     fn answers_for(&self, target: &Target, kind: FindingType) -> bool {
         let record = &target.record;
+        let has_parties = parties(record).next().is_some() || cited(record).is_some();
+        if kind == FindingType::Form && has_parties {
+            return self.is_own(record);
+        }
         if !parties(record).any(|(_, name)| self.is_sibling(&name)) {
             return true;
         }
 
-        if kind == FindingType::Form {
-            return self.own_side(record).is_ok();
-        }
         let accused = if target.stub.verdict.has(Flag::A11) { Field::Provider } else { Field::Consumer };
         parties(record).any(|(field, name)| field == accused && self.has(&name))
     }
@@ -304,9 +319,21 @@ impl<L: Leaves> Writer<'_, L> {
         self.department.has(name, self.state.names())
     }
 
-    fn is_sibling(&self, name: &str) -> bool {
-        self.state.names().owner(name) == Some(self.department.bureau) && !self.has(name)
+    fn is_of_bureau(&self, name: &str) -> bool {
+        self.state.names().owner(name) == Some(self.department.bureau)
     }
+
+    fn is_sibling(&self, name: &str) -> bool {
+        self.is_of_bureau(name) && !self.has(name)
+    }
+}
+
+/// Readers find the access of a list of persons by these values, and not by its reference.
+fn belongs_to(addition: &v1::Record, target: &v1::Record) -> bool {
+    let Some(Body::SubjectsListed(list)) = &addition.body else { return true };
+    let Some(Body::AccessExecuted(access)) = &target.body else { return false };
+
+    (&list.exchange, list.side, &list.subject_set) == (&access.exchange, access.side, &access.subject_set)
 }
 
 const fn require(is_own: bool, field: &'static str) -> Judged {
