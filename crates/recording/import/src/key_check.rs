@@ -147,7 +147,9 @@ async fn check_key(
     if read(key_file)?.is_some_and(|key| is_accepted(dir, &mark(client, bureau, &key))) {
         return Ok(());
     }
-    let Some(leaf) = written_by_others(client, bureau, key_file, observer).await? else { return Ok(()) };
+    let Some(leaf) = Box::pin(written_by_others(client, bureau, key_file, observer)).await? else {
+        return Ok(());
+    };
     let state = if key_file.exists() { "does not match" } else { "is missing, but is needed for" };
     Err(ImportError::Unusable(format!(
         "the import key {shown} {state} this bureau's earlier imports, such as leaf {leaf}, and their \

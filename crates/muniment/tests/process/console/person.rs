@@ -65,7 +65,7 @@ fn each_lookup_is_recorded_first_and_only_the_keys_tell_whom_it_was_about() {
     run(&usage(&format!("cn-id:{NUMBER}")));
 
     let all = printed(&bureaus, "hefei", "tag lookups");
-    let [by_console, _, by_command] = &list(&all)[..] else { panic!("{all}") };
+    let [by_console, _, by_command] = list(&all) else { panic!("{all}") };
     assert_eq!([&by_console["system"], &by_console["reader"]], ["system:console", "bureau:hefei"]);
     assert!(by_command["system"].as_str().unwrap().starts_with("certificate:"), "{all}");
 

@@ -272,7 +272,6 @@ impl AcceptLoop {
         is_due
     }
 
-    #[expect(clippy::result_large_err, reason = "a connection is larger")]
     async fn shake_hands(&self, stream: TcpStream, remote_address: SocketAddr) -> Result<Connection, Failed> {
         let mut start = [0; 4];
         match stream.peek(&mut start).await {
