@@ -321,7 +321,7 @@ fn a_retry_gets_its_own_result_after_a_restart_and_after_its_review_has_expired(
 
     let console = Console::serve(&bureaus, "hefei", "");
     by_command(&bureaus, "resume", grant);
-    let own = json!({"leaves": [written(&bureaus, "hefei")[0]["leaf"]]});
+    let own = json!({"leaves": [written(&bureaus, "hefei")[0]["leaf"]], "waits": false});
     assert_eq!(console.call("grantor", "confirm", &id).ok(), own);
 
     thread::sleep(Duration::from_millis(REQUEST_ID_WINDOW_MS));
