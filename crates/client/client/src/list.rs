@@ -95,6 +95,7 @@ impl Client {
             page_size,
             page_token: String::new(),
             stale_ok: options.freshness.into(),
+            with_expired: false,
         };
 
         let pages = Pages {

@@ -26,4 +26,11 @@ impl LedgerRecord {
     pub const fn is_withheld(&self) -> bool {
         matches!(self.content, Content::Withheld { .. })
     }
+
+    /// Whether the node has deleted the body, as the ledger's floor allows. The leaf then counts as withheld, and its
+    /// `record_digest` is zero.
+    #[must_use]
+    pub fn is_deleted(&self) -> bool {
+        self.content == Content::DELETED
+    }
 }

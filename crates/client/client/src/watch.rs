@@ -132,6 +132,7 @@ impl Watch {
         };
 
         let request = v1::WatchRecordsRequest {
+            with_expired: false,
             from_leaf: self.next.0,
             filter: self.options.filter.clone(),
             decode: false,

@@ -256,4 +256,11 @@ impl LedgerService for Liar {
     ) -> GrpcResult<v1::ListProposalsResponse> {
         self.real().list_proposals(request.into_inner()).await
     }
+
+    async fn get_retention(
+        &self,
+        request: Request<v1::GetRetentionRequest>,
+    ) -> GrpcResult<v1::GetRetentionResponse> {
+        self.real().get_retention(request.into_inner()).await
+    }
 }

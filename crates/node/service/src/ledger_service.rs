@@ -211,6 +211,14 @@ impl LedgerService for LedgerApi {
         result(proposals::list_proposals(&self.0, &call, request.into_inner()).await)
     }
 
+    async fn get_retention(
+        &self,
+        request: Request<v1::GetRetentionRequest>,
+    ) -> GrpcResult<v1::GetRetentionResponse> {
+        let call = call_of(&request)?;
+        result(crate::read::retention::get_retention(&self.0, &call, request.into_inner()).await)
+    }
+
     async fn get_members(
         &self,
         request: Request<v1::GetMembersRequest>,

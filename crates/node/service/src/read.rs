@@ -15,6 +15,7 @@ pub(crate) mod proofs;
 pub(crate) mod proposals;
 pub(crate) mod query;
 pub(crate) mod receipt_proofs;
+pub(crate) mod retention;
 pub(crate) mod search;
 pub(crate) mod secondary_index;
 pub(crate) mod statistics;

@@ -142,7 +142,7 @@ impl Source<'_> {
                  another member"
             )));
         }
-        Ok(found.record.map(|record| Original { stub: found.stub, record }))
+        Ok(found.record.map(|record| Original { stub: found.stub, record: Some(record) }))
     }
 }
 

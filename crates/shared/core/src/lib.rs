@@ -95,6 +95,7 @@ mod records {
     pub mod not_served;
     pub mod parties;
     pub mod personal_data;
+    pub mod retention;
     pub mod schema;
     pub mod spelling;
     pub mod tag;
@@ -142,7 +143,7 @@ pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{
     acts_for, admission, batch, canonical, cells, digest, follow_up, grant_index, identifier, limits,
-    not_served, parties, personal_data, schema, spelling, tag, terms,
+    not_served, parties, personal_data, retention, schema, spelling, tag, terms,
 };
 pub use trees::stub::{Stub, StubError};
 pub use trees::suite::{Hash, HashInputs, HashSuite, LeafHasher, Suite, Tree};

@@ -158,6 +158,8 @@ impl RulesVersion {
     pub const CONDITIONS: Self = Self(6);
     /// The first version under which the state stores nothing for a small access, and reads a correction's target.
     pub const SMALL_ACCESSES: Self = Self(6);
+    /// From this version, a majority can let old reports expire.
+    pub const RETENTION: Self = Self(6);
     /// The newest version that this build knows.
     pub const NEWEST: Self = Self(6);
 

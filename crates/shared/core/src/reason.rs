@@ -101,6 +101,8 @@ reasons! {
     34 Internal "INTERNAL",
     /// The condition in the request ID does not hold.
     35 ConditionFailed "CONDITION_FAILED",
+    /// The answer needs a report that this node has deleted, as a majority allowed.
+    36 Pruned "PRUNED",
 }
 
 impl std::fmt::Display for Reason {

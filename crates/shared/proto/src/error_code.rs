@@ -73,7 +73,7 @@ pub const fn code_of(reason: Reason) -> Code {
         Reason::BadSignature | Reason::AttributionRequired | Reason::NotPermitted => Code::PermissionDenied,
         Reason::RequestIdReused => Code::AlreadyExists,
         Reason::RateLimited => Code::ResourceExhausted,
-        Reason::ResumePointUnavailable => Code::OutOfRange,
+        Reason::ResumePointUnavailable | Reason::Pruned => Code::OutOfRange,
         Reason::NotFound => Code::NotFound,
         Reason::Unauthenticated => Code::Unauthenticated,
         Reason::SlowReader => Code::Aborted,
@@ -116,6 +116,7 @@ pub const fn written_of(reason: Reason) -> Written {
         | Reason::ConditionFailed
         | Reason::NotPermitted
         | Reason::NotFound
+        | Reason::Pruned
         | Reason::InvalidRequest
         | Reason::Unauthenticated => Written::Nothing,
     }
@@ -158,6 +159,7 @@ pub const fn retry_of(reason: Reason) -> Retry {
         | Reason::ConditionFailed
         | Reason::NotPermitted
         | Reason::NotFound
+        | Reason::Pruned
         | Reason::InvalidRequest
         | Reason::Unauthenticated => Retry::No,
     }

@@ -44,13 +44,19 @@ impl v1::StoredRecord {
         self
     }
 
-    /// Adds the digests instead of the body, which is pruned or which the caller may not read.
+    /// Adds the digests instead of the body, which the caller may not read.
     #[must_use]
     pub fn withheld(mut self, record_digest: &Hash, terms_digest: &Hash) -> Self {
         self.withheld = true;
         self.record_digest = Bytes::copy_from_slice(&record_digest.0);
         self.terms_digest = Bytes::copy_from_slice(&terms_digest.0);
         self
+    }
+
+    /// Marks the body as deleted.
+    #[must_use]
+    pub fn deleted(self) -> Self {
+        Self { withheld: true, deleted: true, ..self }
     }
 }
 
@@ -75,6 +81,7 @@ impl TryFrom<v1::StoredRecord> for StoredRecord {
         }
 
         let content = match (record.content, record.withheld) {
+            (None, true) if record.deleted => Content::DELETED,
             (Some(content), false) => {
                 let blind = blind("content.blind", &content.blind)?;
                 Content::Open { blind, record: content.record.into() }

@@ -118,13 +118,19 @@ impl<'a> BatchRun<'a> {
             let own = self.applied.leaves.get(usize::try_from(position).ok()?)?;
             let is_submitted = own.stub.submitter.0 != 0;
             let record = record::decode(&own.record, None).ok().filter(|_| is_submitted)?;
-            return Some(Original { stub: own.stub, record });
+            return Some(Original { stub: own.stub, record: Some(record) });
         }
 
-        (self.read)(leaf).unwrap_or_else(|Unreadable| {
-            state.abandon(format!("leaf {leaf} could not be read for its correction"));
-            None
-        })
+        let is_lost = |original: &Original| {
+            original.record.is_none() && !state.is_expired(&original.stub, self.applied.accepted_at)
+        };
+        match (self.read)(leaf) {
+            Ok(original) if !original.as_ref().is_some_and(is_lost) => original,
+            Ok(_) | Err(Unreadable) => {
+                state.abandon(format!("leaf {leaf} could not be read for its correction"));
+                None
+            }
+        }
     }
 
     fn begin(&mut self, header: &BatchHeader, raft_term: RaftTerm) {

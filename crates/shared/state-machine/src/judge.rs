@@ -45,15 +45,21 @@ pub struct Candidate<'a> {
 pub struct Original {
     /// Its stub.
     pub stub: Stub,
-    /// The record.
-    pub record: v1::Record,
+    /// The record, unless it has been deleted.
+    pub record: Option<v1::Record>,
 }
 
 impl Original {
     /// `None` if the ledger wrote the leaf.
     #[must_use]
     pub fn of(leaf: CheckedLeaf) -> Option<Self> {
-        Some(Self { stub: leaf.stub, record: leaf.record? })
+        Some(Self { stub: leaf.stub, record: Some(leaf.record?) })
+    }
+
+    /// A report whose body is gone.
+    #[must_use]
+    pub const fn deleted(stub: Stub) -> Self {
+        Self { stub, record: None }
     }
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use muniment_core::founding::Founding;
 use muniment_core::signatures::HeldSignatures;
 use muniment_core::state_digest::StateDigest;
+use muniment_core::v1::{self, record::Body};
 use muniment_core::{Hash, LeafIndex, LedgerId, LogIndex, terms};
 
 use crate::applied::{Applied, EntryPosition, Halt};
@@ -164,6 +165,14 @@ impl Ledger {
 
     /// Judges a record by the rules in force. Its effects include the objects that were rebuilt for it.
     pub(crate) fn judge(&mut self, candidate: &Candidate<'_>, original: Option<&Original>) -> Judgement {
+        // Some nodes still have an expired report and others do not. So its correction is about nothing that they count.
+        if let Body::Corrected(corrected) = candidate.body
+            && original.is_some_and(|original| self.state.is_expired(&original.stub, candidate.accepted_at))
+        {
+            let body = Body::Corrected(v1::Corrected { target: None, ..corrected.clone() });
+            return self.rules().judge(&self.state, &Candidate { body: &body, ..candidate.clone() });
+        }
+
         self.state.rebuilt = self.rules().rebuild(&self.state, candidate, original);
         let judged = self.rules().judge(&self.state, candidate);
         let rebuilt = std::mem::take(&mut self.state.rebuilt);

@@ -12,6 +12,7 @@ pub mod dump;
 mod encode;
 pub mod entities;
 pub mod exchanges;
+pub mod floors;
 pub mod history;
 mod journal;
 pub mod last_change;

@@ -392,7 +392,7 @@ async fn reveals(scene: &Scene, client: &mut Ledger, call: &str, name: &str) -> 
         "GetInclusionProof" | "GetConsistencyProof" | "GetCheckpoint" | "GetStatistics" | "GetBureau" => {
             return None;
         }
-        "GetMembers" | "ListParties" | "ListProposals" | "EncodeRecord" => return None,
+        "GetMembers" | "ListParties" | "ListProposals" | "GetRetention" | "EncodeRecord" => return None,
         _ => panic!("the table lacks {call}"),
     })
 }

@@ -199,7 +199,7 @@ impl Model {
         let digest = Suite::Blake3.hash(&[&bytes]);
         let original = self.replay.needed_original(&stub, &record).and_then(|leaf| {
             let earlier = self.records[usize::try_from(leaf.0).unwrap()].as_ref()?;
-            Some(Original { stub: earlier.stub, record: earlier.record.clone()? })
+            Some(Original { stub: earlier.stub, record: Some(earlier.record.clone()?) })
         });
         let submitted =
             Submitted { record: &record, bytes: &bytes, digest: &digest, original: original.as_ref() };

@@ -10,12 +10,12 @@ use crate::founding::{Founder, Founding, FoundingError};
 use crate::keys::{PublicKey, SIGNATURE_LENGTH, SigningKey};
 use crate::v1::record::Body;
 use crate::v1::{MemberAdmitted, PolicyAdopted};
-use crate::{BureauNumber, NodeId, RulesVersion, Suite};
+use crate::{BureauNumber, NodeId, RulesVersion, Suite, retention};
 
-/// The `version` of a `policy_adopted` record whose document is an invitation or completes a membership
-/// change.
+/// The `version` of a `policy_adopted` record whose document is an invitation, completes a membership
+/// change, or proposes a [floor](retention).
 ///
-/// Released clients reject record kinds and fields that they do not know, so an existing kind carries both.
+/// Released clients reject record kinds and fields that they do not know, so an existing kind carries them.
 /// No policy has this version, because policies are numbered consecutively from 1.
 pub const MEMBERSHIP_DOCUMENT: u32 = u32::MAX;
 /// The largest join request or invitation, in bytes.
@@ -82,6 +82,10 @@ impl<'a> MembershipDocument<'a> {
         let Body::PolicyAdopted(PolicyAdopted { version: MEMBERSHIP_DOCUMENT, document }) = body else {
             return None;
         };
+        if retention::is_proposal(body) {
+            return None;
+        }
+
         let note = document.strip_prefix(COMPLETION_TITLE.as_bytes());
         Some(note.map_or(Self::Invitation(document), Self::Completion))
     }

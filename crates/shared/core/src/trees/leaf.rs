@@ -38,6 +38,11 @@ pub enum Content {
     },
 }
 
+impl Content {
+    /// Stands for a deleted body, whose digests are gone too. Only its stub can be proven, so no check accepts this.
+    pub const DELETED: Self = Self::Withheld { record_digest: Hash([0; 32]), terms_digest: Hash([0; 32]) };
+}
+
 /// A leaf of the ledger's tree and its path to a checkpoint's root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeafProof {

@@ -3,9 +3,10 @@
 //!
 //! The earlier versions' code for quotas and licences makes both distinctions. Checks also apply [`unstated`],
 //! quotas count a [`late_citation`], and the state keeps the [`changes`] that conditions are judged by. It stores nothing
-//! for a [`small`] access.
+//! for a [`small`] access, and a majority can adopt a [`floor`].
 
 pub(super) mod changes;
+mod floor;
 mod late_citation;
 mod rebuild;
 mod small;
@@ -13,7 +14,7 @@ pub(super) mod unstated;
 
 use muniment_core::founding::Founding;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Verdict, v1};
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Verdict, retention, v1};
 
 use super::Rechecked;
 use super::v4::edit::{Edit, Target};
@@ -68,6 +69,10 @@ impl Rules for V6 {
     }
 
     fn judge(&self, state: &LedgerState, candidate: &Candidate<'_>) -> Judgement {
+        if retention::is_proposal(candidate.body) {
+            return floor::judge(state, candidate);
+        }
+
         if small::is_small(state, candidate) {
             let accepted = self.judge_once(state, &Candidate { is_small: true, ..candidate.clone() })?;
             if !must_be_stored(&accepted) {

@@ -12,6 +12,7 @@ use super::entities::{
     AdmissionKey, Adopted, Application, Approval, Authorisation, Bureau, CatalogueEntry, Certificate,
     Dispute, Licence, Matter, Node, Objection, Proposal,
 };
+use super::floors::Floors;
 use super::history::{Consents, HistoryStart, LicenceHistory, RowsUsed, StreamClock, Withdrawal};
 use super::last_change::{CaseSides, ChangesStart, LastChange};
 use super::layout::{ALLOCATION_BYTES, Layout, LayoutError};
@@ -206,6 +207,8 @@ entities! {
     0x29 stored CorrectedExchange(CorrectedExchange): (BureauNumber, LeafIndex),
     /// By submitter and leaf of the correction.
     0x2a stored CorrectedField(CorrectedField): (BureauNumber, LeafIndex),
+    /// A single object; absent before the first adoption.
+    0x2b resident Floors(Floors): (),
 }
 
 /// Declares a type of object over a shared layout.

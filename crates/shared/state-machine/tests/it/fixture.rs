@@ -296,7 +296,7 @@ impl Scene {
             let replayed =
                 self.replay.as_mut().map_or(Ok(()), |replay| replay.leaf(&leaf.stub, submitted).unwrap());
             assert_eq!(replayed, Ok(()), "{record:?}");
-            self.originals.push(record.map(|record| Original { stub: leaf.stub, record }));
+            self.originals.push(record.map(|record| Original { stub: leaf.stub, record: Some(record) }));
         }
         applied
     }

@@ -25,6 +25,7 @@ mod oversight;
 mod parties;
 mod quotas;
 mod restore;
+mod retention;
 mod small_accesses;
 mod sole_reports;
 mod stored;

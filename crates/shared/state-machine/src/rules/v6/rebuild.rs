@@ -4,7 +4,7 @@
 //! and a reused exchange ID find the access in the window. A correction has its target's record, however old it is.
 
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, canonical, v1};
+use muniment_core::{BureauNumber, Flag, LeafIndex, RulesVersion, Stub, canonical, v1};
 
 use super::late_citation::{is_outside_grant, uncounted};
 use super::small::first_counted;
@@ -71,11 +71,12 @@ impl Rebuilt<'_> {
         let state = self.state;
         let target = Target::of(state, self.submitter, corrected)?;
         let original = original.filter(|original| original.stub.submitter == self.submitter)?;
-        let transfer = Transfer::of(original.record.body.as_ref()?)?;
+        let record = original.record.as_ref()?;
+        let transfer = Transfer::of(record.body.as_ref()?)?;
 
-        self.known = reported_side(state.suite(), &original.record, &canonical::encode(&original.record));
-        self.keep_if_outside_grant(target.leaf, original, &transfer);
-        self.store_target(target.leaf, original, &transfer);
+        self.known = reported_side(state.suite(), record, &canonical::encode(record));
+        self.keep_if_outside_grant(target.leaf, &original.stub, record, &transfer);
+        self.store_target(target.leaf, &original.stub, record, &transfer);
 
         let link = self.effects.get::<CountedLink>(&(self.submitter, target.leaf));
         let key = (self.submitter, link.map_or(target.leaf, |link| link.report));
@@ -96,8 +97,13 @@ impl Rebuilt<'_> {
     }
 
     /// Keeps a correction's target if it is outside its grant, and nothing is stored for it yet.
-    fn keep_if_outside_grant(&mut self, leaf: LeafIndex, original: &Original, transfer: &Transfer<'_>) {
-        let Original { stub, record } = original;
+    fn keep_if_outside_grant(
+        &mut self,
+        leaf: LeafIndex,
+        stub: &Stub,
+        record: &v1::Record,
+        transfer: &Transfer<'_>,
+    ) {
         let Some(body) = &record.body else { return };
 
         let key = (self.submitter, leaf);
@@ -113,21 +119,21 @@ impl Rebuilt<'_> {
     }
 
     /// Stores a correction's target, if it was counted as a small access.
-    fn store_target(&mut self, leaf: LeafIndex, original: &Original, transfer: &Transfer<'_>) {
+    fn store_target(&mut self, leaf: LeafIndex, stub: &Stub, record: &v1::Record, transfer: &Transfer<'_>) {
         let Some(cited) = transfer.cited else { return };
-        let Some(body @ Body::AccessExecuted(_)) = &original.record.body else { return };
+        let Some(body @ Body::AccessExecuted(_)) = &record.body else { return };
 
         let follows_first =
             first_counted(self.state, self.submitter, transfer).is_some_and(|first| first <= leaf);
         let is_uncounted = self.get::<UncountedReport>(&(self.submitter, leaf)).is_some();
-        let had_no_effect = original.stub.verdict.has(Flag::S04) || original.stub.verdict.has(Flag::X01);
+        let had_no_effect = stub.verdict.has(Flag::S04) || stub.verdict.has(Flag::X01);
         if !follows_first || is_uncounted || had_no_effect {
             return;
         }
 
         let small = SmallAccess {
             grant: LeafIndex(cited.index),
-            rows: counted_rows(original.stub.rules, transfer.rows),
+            rows: counted_rows(stub.rules, transfer.rows),
             is_served: is_served(body),
         };
         let content = self.known.map(|known| known.content);
