@@ -18,6 +18,8 @@ pub struct ServerOptions {
     /// The directory of the secondary index, `<data>/lookup`. It is rebuilt whenever it may be damaged. With
     /// `None`, reads by digest and by submission fail with UNAVAILABLE.
     pub lookup_dir: Option<PathBuf>,
+    /// Whether the node keeps and serves the reports that the ledger's floor allows it to delete.
+    pub keep_expired: bool,
     /// The server's limits.
     pub limits: ServiceLimits,
     /// The public port's TLS settings: who may connect, and this node's own certificate.

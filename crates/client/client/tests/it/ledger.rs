@@ -143,6 +143,7 @@ impl Ledger {
             commit: "",
             node: node.clone().into(),
             lookup_dir: None,
+            keep_expired: false,
             limits: ServiceLimits::default(),
             tls,
             peer: Some(ObservedPort { closed: ClosedCounts::default(), credentials }),

@@ -205,6 +205,7 @@ impl Cluster {
             commit: "",
             node: node.clone().into(),
             lookup_dir: Some(self.data_dir(number).join("lookup")),
+            keep_expired: false,
             limits: self.limits.clone(),
             tls: ServerTls {
                 trust: Arc::clone(&self.trust),
