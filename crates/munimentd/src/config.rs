@@ -61,6 +61,7 @@ pub(crate) struct Config {
     pub(crate) crls: ListFiles,
     pub(crate) timings: Timings,
     pub(crate) limits: Limits,
+    pub(crate) keep_expired: bool,
     pub(crate) log: LogFormat,
 }
 
@@ -104,6 +105,7 @@ impl Config {
             crls: crls(layers)?,
             timings: timings(layers, wide)?,
             limits: limits(layers)?,
+            keep_expired: layers.parse("disk.keep_expired")?,
             log: log_format(layers)?,
         };
         config.insist_on_peers()?;
@@ -411,6 +413,15 @@ mod tests {
         assert_eq!(read("disk.short_log_bytes", "7").expect("it holds").limits.short_log_bytes, 7);
         let default = read("node", "1").expect("defaults hold").limits.short_log_bytes;
         assert_eq!(default, Limits::default().short_log_bytes, "the library's own");
+    }
+
+    #[test]
+    fn expired_reports_are_kept_only_on_request() {
+        assert!(!read("node", "1").expect("the defaults are valid").keep_expired);
+        assert!(read("disk.keep_expired", "true").expect("it is valid").keep_expired);
+
+        let error = read("disk.keep_expired", "yes").expect_err("it is no boolean").to_string();
+        assert!(error.contains("true or false"), "{error}");
     }
 
     #[test]

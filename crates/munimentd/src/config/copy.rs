@@ -34,6 +34,7 @@ pub(crate) struct ReplicaConfig {
     pub(crate) accept: AcceptOptions,
     pub(crate) service: ServiceLimits,
     pub(crate) spill_bytes: u64,
+    pub(crate) keep_expired: bool,
     pub(crate) internal: SocketAddr,
     pub(crate) log: LogFormat,
 }
@@ -77,6 +78,7 @@ impl ReplicaConfig {
             accept: accept(layers)?,
             service: service(layers)?,
             spill_bytes: spill_bytes(layers)?,
+            keep_expired: layers.parse("disk.keep_expired")?,
             internal,
             log: log_format(layers)?,
         })

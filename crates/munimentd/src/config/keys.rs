@@ -13,6 +13,7 @@ pub(crate) enum Form {
     /// `host:port` at which a port is reached, or nothing.
     Address,
     Number,
+    Boolean,
     /// One of these words.
     Word(&'static [&'static str]),
 }
@@ -229,6 +230,13 @@ pub(crate) const KEYS: &[Key] = &[
          that is larger. Beyond that, a snapshot is faster than the log.",
     ),
     key(
+        "disk.keep_expired",
+        Form::Boolean,
+        Some("false"),
+        "Whether this member or replica keeps and serves the reports that the ledger's retention floor allows it to \
+         delete. Without a floor, nothing is deleted.",
+    ),
+    key(
         "state.spill_bytes",
         Form::Number,
         Some("67108864"),
@@ -270,6 +278,7 @@ impl Key {
             Form::Address => "host:port".to_owned(),
             Form::Addresses => "node IDs with host:port".to_owned(),
             Form::Number => "a number without a unit".to_owned(),
+            Form::Boolean => "true or false".to_owned(),
             Form::Word(words) => format!("one of {}", words.join(", ")),
         }
     }
@@ -281,6 +290,7 @@ impl Key {
             Form::Paths | Form::Address | Form::Addresses => true,
             Form::Listen => value.parse::<std::net::SocketAddr>().is_ok(),
             Form::Number => value.parse::<u64>().is_ok(),
+            Form::Boolean => value.parse::<bool>().is_ok(),
             Form::Word(words) => words.contains(&value),
         }
     }

@@ -185,7 +185,7 @@ pub(crate) fn default_file() -> String {
 
 fn to_toml(form: Form, value: &str) -> String {
     match form {
-        Form::Number => value.to_owned(),
+        Form::Number | Form::Boolean => value.to_owned(),
         Form::Paths | Form::Addresses if value.is_empty() => "{}".to_owned(),
         _ => toml::Value::String(value.to_owned()).to_string(),
     }

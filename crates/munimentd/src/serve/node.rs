@@ -128,6 +128,7 @@ impl RunningMember {
         let public = Server::start(ServerOptions {
             node: handle.clone().into(),
             lookup_dir: Some(config.data.join("lookup")),
+            keep_expired: config.keep_expired,
             limits: config.service.clone(),
             tls: ServerTls {
                 trust: Arc::clone(&trust),

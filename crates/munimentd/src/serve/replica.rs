@@ -44,6 +44,8 @@ impl RunningReplica {
         let public = Server::start(ServerOptions {
             node: Node::Replica(replica.clone(), link.clone()),
             lookup_dir: Some(config.data.join("lookup")),
+            // An offline replica serves an archive, which may have the last copy of its reports.
+            keep_expired: config.keep_expired || is_offline,
             limits: config.service.clone(),
             tls: ServerTls {
                 trust: Arc::clone(&trust),
