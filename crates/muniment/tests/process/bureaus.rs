@@ -57,6 +57,8 @@ pub(crate) fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
 /// A directory for each bureau, and their running members.
 pub(crate) struct Bureaus {
     pub(crate) root: tempfile::TempDir,
+    /// Further variables for every command and node.
+    pub(crate) environment: Vec<(&'static str, String)>,
     /// Peer, client and internal port of each bureau.
     ports: Mutex<BTreeMap<String, [u16; 3]>>,
     port_block: Mutex<PortBlock>,
@@ -78,7 +80,7 @@ impl Bureaus {
     pub(crate) fn new() -> Self {
         let root = tempfile::tempdir().unwrap();
         let port_block = Mutex::new(PortBlock::reserve().unwrap());
-        Self { root, ports: Mutex::default(), port_block, members: BTreeMap::new() }
+        Self { root, environment: Vec::new(), ports: Mutex::default(), port_block, members: BTreeMap::new() }
     }
 
     /// A running ledger of these founders. `options` are for `munimentd founding`.
@@ -96,23 +98,32 @@ impl Bureaus {
         Self::bootstrap_with("anhui.example/ledger/2026", codes, options, official)
     }
 
-    /// `of_founder` gives options for `munimentd setup new`.
     fn bootstrap_with(origin: &str, codes: &[&str], options: &str, of_founder: fn(&str) -> String) -> Self {
-        let (mut bureaus, setup) =
-            (Self::new(), |label| block(SETUP, label).replace("anhui.example/ledger/2026", origin));
+        let mut bureaus = Self::new();
+        bureaus.set_up(origin, codes, options, of_founder);
+
         for code in codes {
-            bureaus.run(code, &format!("{} {}", setup("new"), of_founder(code))).expect_code(0);
-        }
-        let files: Vec<String> = codes.iter().map(|code| format!("{code}/keys/founder.toml")).collect();
-        let command = setup("founding").split_once('\\').unwrap().0.to_owned();
-        bureaus.run(codes[0], &format!("{command} {options} {}", files.join(" "))).expect_code(0);
-        for code in codes {
-            let first = if *code == codes[0] { "--first" } else { "" };
-            bureaus.run(code, &format!("FIRST={first}\n{}", finish_in_place())).expect_code(0);
             bureaus.start(code);
         }
         bureaus.wait_healthy(codes[0], codes);
         bureaus
+    }
+
+    /// Creates the founders' directories. `of_founder` gives options for `munimentd setup new`.
+    pub(crate) fn set_up(&self, origin: &str, codes: &[&str], options: &str, of_founder: fn(&str) -> String) {
+        let setup = |label| block(SETUP, label).replace("anhui.example/ledger/2026", origin);
+        for code in codes {
+            self.run(code, &format!("{} {}", setup("new"), of_founder(code))).expect_code(0);
+        }
+
+        let files: Vec<String> = codes.iter().map(|code| format!("{code}/keys/founder.toml")).collect();
+        let command = setup("founding").split_once('\\').unwrap().0.to_owned();
+        self.run(codes[0], &format!("{command} {options} {}", files.join(" "))).expect_code(0);
+
+        for code in codes {
+            let first = if *code == codes[0] { "--first" } else { "" };
+            self.run(code, &format!("FIRST={first}\n{}", finish_in_place())).expect_code(0);
+        }
     }
 
     pub(crate) fn at(&self, name: &str) -> PathBuf {
@@ -137,6 +148,7 @@ impl Bureaus {
         for (name, port) in ["PEER", "CLIENT", "INTERNAL"].iter().zip(self.ports(code)) {
             shell.env(name, format!("127.0.0.1:{port}"));
         }
+        shell.envs(self.environment.iter().cloned());
         shell.env("CODE", code).env("FIRST", if code == "hefei" { "--first" } else { "" });
         shell
     }

@@ -64,6 +64,7 @@ mod registers;
 mod repeats;
 mod replicas;
 mod reports;
+mod retention;
 mod revocation;
 mod sample;
 #[path = "../../../oversight/findings/tests/it/samples.rs"]

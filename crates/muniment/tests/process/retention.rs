@@ -1,0 +1,9 @@
+//! Old reports are deleted by a majority's decision, on real nodes whose clock is moved.
+
+mod aging_ledger;
+mod clock;
+mod history;
+
+pub(crate) use aging_ledger::{AgingLedger, CONSUMER, DATA_SET};
+pub(crate) use clock::DAY_MS;
+pub(crate) use history::{History, LICENCE, NEW_MARKER, OLD_MARKER};
