@@ -37,6 +37,7 @@ use crate::commands::recall::RecallCommand;
 use crate::commands::receipt::ReceiptCommand;
 use crate::commands::record::RecordCommand;
 use crate::commands::report::ReportCommand;
+use crate::commands::retention::RetentionCommand;
 use crate::commands::shell::{CompletionsArguments, ManArguments};
 use crate::commands::tag::TagArguments;
 use crate::commands::trust::OnlineTrustCommand;
@@ -198,6 +199,9 @@ pub(crate) enum Command {
     /// change, use `muniment record submit` with an administrator's certificate.
     #[command(subcommand)]
     Proposal(ProposalCommand),
+    /// Propose the deletion of old reports, and show how far it has come.
+    #[command(subcommand)]
+    Retention(RetentionCommand),
     /// Invite, replace and remove members. Requires an administrator's certificate.
     #[command(subcommand)]
     Member(MemberCommand),

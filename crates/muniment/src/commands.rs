@@ -35,6 +35,7 @@ pub(crate) mod recall;
 pub(crate) mod receipt;
 pub(crate) mod record;
 pub(crate) mod report;
+pub(crate) mod retention;
 mod rules_notice;
 mod sharing;
 mod sheet;
@@ -191,6 +192,7 @@ async fn subcommand(
         Command::Case(subcommand) => Box::pin(case::run(connection, client, subcommand)).await,
         Command::Flag(subcommand) => flag::run(client, subcommand).await,
         Command::Proposal(subcommand) => proposal::run(client, subcommand).await,
+        Command::Retention(subcommand) => Box::pin(retention::run(client, subcommand)).await,
         Command::Cluster(subcommand) => cluster::run(client, subcommand).await,
         Command::Member(subcommand) => Box::pin(member::run(connection, client, subcommand)).await,
         Command::Trust(TrustCommand::Online(subcommand)) => trust::run(connection, client, subcommand).await,

@@ -17,7 +17,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ("Record commands", &["record", "query", "receipt", "verify", "explore"]),
     ("Audit commands", &["finding", "case", "report", "flag", "tag", "audit", "checkpoint"]),
     ("Evidence commands", &["anchor", "evidence"]),
-    ("Governance commands", &["proposal", "bureau", "party", "outside", "calendar"]),
+    ("Governance commands", &["proposal", "bureau", "party", "outside", "calendar", "retention"]),
     ("Operator commands", &["cluster", "member", "certificate", "key", "bridge"]),
     ("Setup commands", &["context", "trust", "mapping"]),
     ("Demo and test commands", &["demo", "bench", "generate"]),
@@ -45,6 +45,7 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("objection raise", "muniment objection raise --data-set vaccinations --ground 'May is missing'"),
     ("recall issue", "muniment recall issue --to bozhou --due 2027-06-30 --reason 'Project ended'"),
     ("calendar propose", "muniment calendar propose 2026 --holiday 10-01..10-07 --working 10-10"),
+    ("retention propose", "muniment --context hefei-admin retention propose --years 3"),
     ("record submit", "muniment record submit access.json --receipt receipt.txt"),
     (
         "record import",

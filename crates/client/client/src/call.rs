@@ -222,14 +222,19 @@ impl Caller {
         self.members.iter().any(|member| member.address == endpoint && self.trusted.has(member) == Some(true))
     }
 
-    /// Nothing proves that something is absent, so only the trusted bureau may say so.
-    fn without_unproven_absence(&self, purpose: Purpose, member: &Member, fault: Fault) -> Fault {
+    /// Nothing proves that something is absent or deleted, so only the trusted bureau may say so.
+    pub(crate) fn without_unproven_absence(&self, purpose: Purpose, member: &Member, fault: Fault) -> Fault {
         let is_read = matches!(purpose, Purpose::Proven | Purpose::ProvenAfter(_));
-        let is_absent = matches!(&fault, Fault::Refused(report) if report.reason == Reason::NotFound);
-        if is_read && is_absent && self.is_untrusted(member) {
-            return Fault::Untrusted("it belongs to another bureau, and found nothing");
+        let Fault::Refused(report) = &fault else { return fault };
+
+        match report.reason {
+            _ if !is_read || !self.is_untrusted(member) => fault,
+            Reason::NotFound => Fault::Untrusted("it belongs to another bureau, and found nothing"),
+            Reason::Pruned => {
+                Fault::Untrusted("it belongs to another bureau, and says that it deleted the record")
+            }
+            _ => fault,
         }
-        fault
     }
 
     /// As [`Self::channel`], for a stream.

@@ -21,6 +21,7 @@ use crate::evidence::EvidenceError;
 use crate::options::{Options, OptionsError};
 use crate::permit::Permits;
 use crate::pin::Pins;
+use crate::retention::RecentFloor;
 use crate::signer::Signer;
 use crate::tls::Dialler;
 use crate::verifier::Verifier;
@@ -41,6 +42,7 @@ struct Inner {
     pins: Pins,
     comparisons: Comparisons,
     permits: Permits,
+    recent_floor: RecentFloor,
     bureau: Option<BureauNumber>,
     state_dir: Option<PathBuf>,
     clock_offset_ms: AtomicI64,
@@ -99,6 +101,7 @@ impl Client {
                 pins,
                 comparisons: Comparisons::default(),
                 permits: Permits::default(),
+                recent_floor: RecentFloor::default(),
                 bureau: options.bureau,
                 state_dir: options.state_dir.clone(),
                 clock_offset_ms: AtomicI64::new(0),
@@ -226,6 +229,10 @@ impl Client {
 
     pub(crate) fn permits(&self) -> &Permits {
         &self.inner.permits
+    }
+
+    pub(crate) fn recent_floor(&self) -> &RecentFloor {
+        &self.inner.recent_floor
     }
 
     pub(crate) fn verifier(&self) -> &Verifier {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use muniment_core::{BureauNumber, LeafIndex};
+use muniment_core::{BureauNumber, LeafIndex, UnixMillis};
 use muniment_proto::record_filter::RecordName;
 use muniment_proto::stored_record::StoredRecord;
 use muniment_proto::{FieldError, v1};
@@ -67,7 +67,8 @@ impl Client {
 
         let stored: Result<_, _> = response.records.into_iter().map(StoredRecord::try_from).collect();
         let stored = stored.map_err(|fault| malformed(CALL, endpoint, fault))?;
-        let mut sent = self.verifier().records(stored).map_err(|fault| refuted(CALL, endpoint, fault))?;
+        let mut sent =
+            self.verifier().records(stored, UnixMillis(0)).map_err(|fault| refuted(CALL, endpoint, fault))?;
         Box::pin(self.prove_page(CALL, endpoint, &mut sent, response.proof)).await?;
         let mut sent: BTreeMap<_, _> = sent.into_iter().map(|record| (record.leaf, record)).collect();
 

@@ -89,6 +89,9 @@ pub enum EvidenceError {
     /// A leaf that was delivered as sealed, but without a proof.
     #[error("leaf {0} was delivered without a proof of inclusion in a cosigned tree")]
     Unproven(LeafIndex),
+    /// A record that a member calls deleted, although no floor allows that.
+    #[error("leaf {0} was delivered as deleted, but it is not a report from before the ledger's floor")]
+    NotExpired(LeafIndex),
     /// A response from another ledger.
     #[error("the member serves ledger {found}, but the trust file is for {expected}")]
     OtherLedger {

@@ -24,6 +24,9 @@
 //! bureau's nodes, or from the member that [`Client::trust_member`] names. Only the status asks each
 //! endpoint. [`Client::read_raw`] verifies nothing, and leaves that to its caller.
 //!
+//! Under a [floor](Client::floor), nodes may delete older reports. A read that could meet one fails with PRUNED,
+//! unless it names a later period or other kinds, or accepts [stubs alone](ListOptions::with_expired).
+//!
 //! # Connect and write a record
 //!
 //! `munimentd dev --data ledger` starts a ledger with these files. Use the address that it prints for Hefei.
@@ -121,6 +124,7 @@ mod raw;
 mod reads;
 mod receipt_under;
 mod record;
+mod retention;
 mod signer;
 mod stream_receipts;
 mod submit;

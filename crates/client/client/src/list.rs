@@ -34,6 +34,9 @@ pub struct ListOptions {
     pub freshness: Freshness,
     /// The number of records in a page; `None` = the server's default.
     pub page_size: Option<u32>,
+    /// Whether a [deleted](LedgerRecord::is_deleted) report comes as its proven stub. Otherwise the list fails there
+    /// with PRUNED.
+    pub with_expired: bool,
 }
 
 /// A member's unverified response for one page.
@@ -95,7 +98,7 @@ impl Client {
             page_size,
             page_token: String::new(),
             stale_ok: options.freshness.into(),
-            with_expired: false,
+            with_expired: options.with_expired,
         };
 
         let pages = Pages {
@@ -167,8 +170,9 @@ impl Pages {
             page.push(stored);
         }
 
+        let freshness = self.request.stale_ok.into();
         let mut records =
-            self.client.verifier().records(page).map_err(|fault| refuted(CALL, endpoint, fault))?;
+            self.client.check_page(CALL, endpoint, page, self.request.with_expired, freshness).await?;
         if self.is_last {
             check_end(&self.request, self.next, response.pinned_size)
                 .map_err(|fault| refuted(CALL, endpoint, fault))?;

@@ -10,7 +10,7 @@ pub struct LedgerRecord {
     pub leaf: LeafIndex,
     /// What is hashed into the tree: kind, submitter, times, verdict, rules version.
     pub stub: Stub,
-    /// The exact bytes with their blind, or the digests alone where the body is withheld or pruned.
+    /// The exact bytes with their blind, or the digests alone where the body is withheld or deleted.
     pub content: Content,
     /// The record, read from those bytes; none when withheld or written by the ledger itself.
     pub record: Option<v1::Record>,
@@ -21,7 +21,7 @@ pub struct LedgerRecord {
 }
 
 impl LedgerRecord {
-    /// Whether the body is withheld from this caller, or pruned.
+    /// Whether the body is withheld from this caller, or deleted.
     #[must_use]
     pub const fn is_withheld(&self) -> bool {
         matches!(self.content, Content::Withheld { .. })

@@ -10,7 +10,7 @@ use muniment_core::signatures::HeldSignatures;
 use muniment_core::tree::{ProofError, TreeAt};
 use muniment_core::trust::TrustFile;
 use muniment_core::verify::{Failure, Outcome, Proven, ReceiptVerifier, Step};
-use muniment_core::{Hash, LeafIndex, Stub, Tree, TreeSize};
+use muniment_core::{Hash, LeafIndex, Stub, Tree, TreeSize, UnixMillis, retention};
 use muniment_proto::header::Header;
 use muniment_proto::stored_record::StoredRecord;
 use parking_lot::Mutex;
@@ -101,8 +101,12 @@ impl Verifier {
         ledger_record(leaf, proof.content, checked)
     }
 
-    /// As `record` for a whole page, and faster than checking one by one.
-    pub(crate) fn records(&self, page: Vec<StoredRecord>) -> Result<Vec<LedgerRecord>, EvidenceError> {
+    /// As `record` for a whole page, and faster than checking one by one. Reports before `floor` may be deleted.
+    pub(crate) fn records(
+        &self,
+        page: Vec<StoredRecord>,
+        floor: UnixMillis,
+    ) -> Result<Vec<LedgerRecord>, EvidenceError> {
         let mut records = Vec::with_capacity(page.len());
         let mut page = page.into_iter();
 
@@ -119,6 +123,7 @@ impl Verifier {
 
             for stored in page.by_ref().take(stubs.len()) {
                 records.push(match stored.content {
+                    Content::Withheld { .. } if stored.content == Content::DELETED => deleted(stored, floor)?,
                     Content::Withheld { .. } => self.record(stored)?,
                     Content::Open { .. } => {
                         let checked = checked.next().expect("each open leaf is answered");
@@ -186,6 +191,15 @@ fn ledger_record(
     Ok(LedgerRecord { leaf, stub, record_digest, content, record, included_in: None })
 }
 
+/// Only the stub of a deleted record can be proven, so that alone must show that it has expired.
+fn deleted(stored: StoredRecord, floor: UnixMillis) -> Result<LedgerRecord, EvidenceError> {
+    let StoredRecord { leaf, stub, content } = stored;
+    if !retention::is_expired(&stub, floor) {
+        return Err(EvidenceError::NotExpired(leaf));
+    }
+    Ok(LedgerRecord { leaf, stub, content, record: None, record_digest: Hash([0; 32]), included_in: None })
+}
+
 pub(crate) fn forked(pinned: &CheckpointBody, offered: &CheckpointBody, why: String) -> EvidenceError {
     EvidenceError::Forked { pinned: Summary::from(pinned), offered: Summary::from(offered), why }
 }
@@ -250,15 +264,31 @@ mod tests {
         });
         let page: Vec<StoredRecord> = page.collect();
         let one_by_one = page.iter().map(|stored| verifier.record(stored.clone()).expect("it fits its stub"));
-        assert_eq!(verifier.records(page.clone()).expect("all fit"), one_by_one.collect::<Vec<_>>());
+        assert_eq!(verifier.records(page.clone(), NOW).expect("all fit"), one_by_one.collect::<Vec<_>>());
         for changed in [0, 1, 127, 128, 129, 299] {
             let mut page = page.clone();
             page[changed].content = page[(changed + 3) % 300].content.clone();
-            let error = verifier.records(page).expect_err("it has another one's content");
+            let error = verifier.records(page, NOW).expect_err("it has another one's content");
             assert!(
                 matches!(error, EvidenceError::Record { leaf, .. } if leaf.0 == changed as u64),
                 "{error}"
             );
+        }
+    }
+
+    #[test]
+    fn only_a_report_before_the_floor_may_be_called_deleted() {
+        let founding = founding(SUITE, 1);
+        let verifier = Verifier::new(TrustFile::of_founding(&founding));
+        let report = StoredRecord { content: Content::DELETED, ..stored(&founding.ledger_id(), 0, 0) };
+        let grant =
+            StoredRecord { stub: Stub { class: RetentionClass::TenYears, ..report.stub }, ..report.clone() };
+        let later = UnixMillis(NOW.0 + 1);
+
+        assert!(verifier.records(vec![report.clone()], later).expect("it has expired")[0].is_deleted());
+        assert!(verifier.record(report.clone()).is_err(), "a single record is never a stub alone");
+        for (stored, floor) in [(report, NOW), (grant, later)] {
+            assert!(matches!(verifier.records(vec![stored], floor), Err(EvidenceError::NotExpired(_))));
         }
     }
 

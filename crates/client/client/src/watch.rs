@@ -9,6 +9,7 @@ use futures::stream::try_unfold;
 use muniment_core::{LeafIndex, TreeSize};
 use muniment_proto::bounds::PROGRESS_INTERVAL;
 use muniment_proto::error_code::{Retry, retry_of};
+use muniment_proto::header::Freshness;
 use muniment_proto::stored_record::StoredRecord;
 use muniment_proto::{FieldError, v1};
 use tokio::time::{Instant, timeout};
@@ -51,6 +52,7 @@ pub enum Watched {
 struct Watch {
     client: Client,
     options: WatchOptions,
+    with_expired: bool,
     next: LeafIndex,
     ready: VecDeque<Watched>,
     open: Option<(Arc<Member>, Streaming<v1::WatchRecordsResponse>)>,
@@ -67,10 +69,28 @@ impl Client {
     /// Only an error ends it: evidence that fails verification, a refusal, a certificate that every member
     /// refuses, or no message from any member within the deadline.
     pub fn watch(&self, options: WatchOptions) -> impl Stream<Item = Result<Watched, Error>> + Send + use<> {
+        self.start_watch(options, false)
+    }
+
+    /// As [`Self::watch`], but a [deleted](LedgerRecord::is_deleted) report comes as its proven stub, instead of
+    /// ending the watch with PRUNED.
+    pub fn watch_with_expired(
+        &self,
+        options: WatchOptions,
+    ) -> impl Stream<Item = Result<Watched, Error>> + Send + use<> {
+        self.start_watch(options, true)
+    }
+
+    fn start_watch(
+        &self,
+        options: WatchOptions,
+        with_expired: bool,
+    ) -> impl Stream<Item = Result<Watched, Error>> + Send + use<> {
         let watch = Watch {
             client: self.clone(),
             next: options.from,
             options,
+            with_expired,
             ready: VecDeque::new(),
             open: None,
             failing_since: None,
@@ -132,7 +152,7 @@ impl Watch {
         };
 
         let request = v1::WatchRecordsRequest {
-            with_expired: false,
+            with_expired: self.with_expired,
             from_leaf: self.next.0,
             filter: self.options.filter.clone(),
             decode: false,
@@ -160,6 +180,7 @@ impl Watch {
         let endpoint = &member.address;
         let mut retry_after = Duration::ZERO;
         let purpose = self.purpose();
+        let fault = self.client.caller().without_unproven_absence(purpose, member, fault);
         let all_refused = self.refusals.note(self.client.caller(), purpose, member, &fault);
 
         match fault {
@@ -216,8 +237,9 @@ impl Watch {
             self.next = LeafIndex(found.0.saturating_add(1));
         }
 
-        let mut records =
-            self.client.verifier().records(page).map_err(|fault| refuted(CALL, endpoint, fault))?;
+        // A watch needs no quorum, so neither does its floor.
+        let freshness = Freshness::StaleOk { max_lag: None };
+        let mut records = self.client.check_page(CALL, endpoint, page, self.with_expired, freshness).await?;
         self.client.prove_page(CALL, endpoint, &mut records, message.proof).await?;
         if let Some(unproven) = records.iter().find(|record| record.included_in.is_none()) {
             return Err(refuted(CALL, endpoint, EvidenceError::Unproven(unproven.leaf)));

@@ -6,7 +6,8 @@ use futures::future::BoxFuture;
 use futures::{FutureExt as _, TryStreamExt as _};
 use muniment_client::{Answer, Class, Client, LedgerRecord, ListOptions, QueryError, QueryOptions};
 use muniment_core::follow_up::ToldClosing;
-use muniment_core::v1::Question;
+use muniment_core::retention::reaches_before;
+use muniment_core::v1::{Period, Question};
 use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, Reason, RulesVersion, UnixMillis};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
@@ -16,7 +17,7 @@ use super::source::{Basis, Directory, Source, Visit, VisitWhile};
 use crate::names::{Bureaus, Parties};
 use crate::reads::earliest_acceptance;
 use crate::words::extent;
-use crate::{Error, Result};
+use crate::{Error, Result, floor};
 
 /// How records are found.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,17 +51,11 @@ impl Source for Ledger<'_> {
                     Ok(ControlFlow::Continue(()))
                 }
             };
-            if self.proof == Proof::List {
-                return match Box::pin(self.read_indexed(&question, &mut visit)).await? {
-                    Some(rest) => self.list(&question, rest, &mut visit).await,
-                    None => Ok(Basis::default()),
-                };
-            }
 
-            if self.is_department_lookup(&question) {
-                return Box::pin(self.look_up(&question, &mut visit)).await;
+            match self.floor_within(&question).await? {
+                Some(floor) => Box::pin(self.scan_across(&question, floor, &mut visit)).await,
+                None => self.scan_part(&question, &mut visit).await,
             }
-            self.query(&question, &mut visit).await
         }
         .boxed()
     }
@@ -68,12 +63,15 @@ impl Source for Ledger<'_> {
     fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, Result<()>> {
         let kinds = kinds.iter().map(|kind| kind.number().into()).collect();
         let filter = Some(RecordFilter { kinds, confidential_only: true, ..RecordFilter::default() });
-        let options = ListOptions { filter, freshness: self.freshness, ..ListOptions::default() };
+        let options =
+            ListOptions { filter, freshness: self.freshness, with_expired: true, ..ListOptions::default() };
 
         async move {
             let mut records = Box::pin(self.client.list(options));
             while let Some(found) = records.try_next().await? {
-                visit(&found)?;
+                if !found.is_deleted() {
+                    visit(&found)?;
+                }
             }
             Ok(())
         }
@@ -81,7 +79,11 @@ impl Source for Ledger<'_> {
     }
 
     fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, Result<LedgerRecord>> {
-        async move { Ok(self.client.get(RecordName::Leaf(leaf), self.freshness).await?) }.boxed()
+        async move { Ok(self.client.get_with_expired(leaf, self.freshness).await?) }.boxed()
+    }
+
+    fn floor(&self) -> BoxFuture<'_, Result<UnixMillis>> {
+        async move { Ok(self.client.floor(self.freshness).await?) }.boxed()
     }
 
     fn check(&self, request: CheckAccessRequest) -> BoxFuture<'_, Result<Option<CheckAccessResponse>>> {
@@ -144,6 +146,55 @@ impl Ledger<'_> {
             // A recovered archive may lack the leaf.
             Err(error) => error.reason() != Some(Reason::NotFound),
         }
+    }
+
+    /// The floor, if a question asks for reports before it.
+    pub async fn floor_within(&self, question: &Question) -> Result<Option<UnixMillis>> {
+        if !floor::may_cut(question) {
+            return Ok(None);
+        }
+        Ok(Some(self.floor().await?).filter(|floor| reaches_before(question, *floor)))
+    }
+
+    /// Leaves ascend by acceptance, so the two parts of a question give its matches in order.
+    async fn scan_across(
+        &self,
+        question: &Question,
+        floor: UnixMillis,
+        visit: VisitWhile<'_>,
+    ) -> Result<Basis> {
+        let mut is_ended = false;
+        if let Some(earlier) = floor::earlier_part(question, floor) {
+            let mut visit_earlier =
+                |found: &LedgerRecord| visit(found).inspect(|flow| is_ended = flow.is_break());
+            self.scan_part(&earlier, &mut visit_earlier).await?;
+        }
+        if is_ended {
+            return Ok(Basis::default());
+        }
+
+        // A period that ends before the floor still needs a checkpoint. `visit` skips the matches of this instant.
+        let instant = Some(Period { from_ms: floor.0, to_ms: floor.0.saturating_add(1) });
+        let later = floor::later_part(question, floor);
+        let later = later.unwrap_or_else(|| Question { accepted: instant, ..question.clone() });
+
+        let basis = self.scan_part(&later, visit).await?;
+        Ok(Basis { extent: format!("{}; {}", basis.extent, floor::in_words(floor)), ..basis })
+    }
+
+    /// Visits the matches of a question that asks for no expired report.
+    async fn scan_part(&self, question: &Question, visit: VisitWhile<'_>) -> Result<Basis> {
+        if self.proof == Proof::List {
+            return match Box::pin(self.read_indexed(question, visit)).await? {
+                Some(rest) => self.list(question, rest, visit).await,
+                None => Ok(Basis::default()),
+            };
+        }
+
+        if self.is_department_lookup(question) {
+            return Box::pin(self.look_up(question, visit)).await;
+        }
+        self.query(question, visit).await
     }
 
     async fn query(&self, question: &Question, visit: VisitWhile<'_>) -> Result<Basis> {

@@ -24,6 +24,7 @@ pub mod act;
 pub mod corrections;
 mod error;
 mod flagged;
+pub mod floor;
 pub mod governance;
 pub mod grant;
 mod ledger;

@@ -25,7 +25,8 @@ pub type VisitWhile<'a> = &'a mut (dyn FnMut(&LedgerRecord) -> Result<ControlFlo
 /// A ledger's records, as one bureau or one of its departments may read them.
 pub trait Source: Sync {
     /// Visits the matches in leaf order; those that the caller may not read are withheld. Without index
-    /// terms, `occurred` must be whole UTC days. The result's counts are left to the caller.
+    /// terms, `occurred` must be whole UTC days. The result's counts are left to the caller. It leaves out the reports
+    /// before the [floor](Self::floor), and the result then says so.
     fn scan<'a>(&'a self, question: Question, visit: Visit<'a>) -> BoxFuture<'a, Result<Basis>> {
         Box::pin(async move {
             self.scan_while(question, &mut |found| visit(found).map(ControlFlow::Continue)).await
@@ -38,8 +39,13 @@ pub trait Source: Sync {
     /// Visits the confidential records of some kinds, which no question by licence finds. The list is one member's.
     fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, Result<()>>;
 
-    /// One record.
+    /// One record. A [deleted](LedgerRecord::is_deleted) one comes as its stub, and counts as withheld.
     fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, Result<LedgerRecord>>;
+
+    /// The time before which reports are expired. It is 0 without a floor.
+    fn floor(&self) -> BoxFuture<'_, Result<UnixMillis>> {
+        Box::pin(async { Ok(UnixMillis(0)) })
+    }
 
     /// One member's word on the flags that a use would get today. `None` if it declines to say.
     fn check(&self, request: CheckAccessRequest) -> BoxFuture<'_, Result<Option<CheckAccessResponse>>>;

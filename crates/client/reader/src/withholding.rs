@@ -22,9 +22,9 @@ pub struct Withholding {
 }
 
 impl Withholding {
-    /// Adds the list's next record, if it is withheld.
+    /// Adds the list's next record, if it is withheld. The client has checked a deleted one against the floor.
     pub fn add(&mut self, found: &LedgerRecord) {
-        if !found.is_withheld() {
+        if !found.is_withheld() || found.is_deleted() {
             return;
         }
 

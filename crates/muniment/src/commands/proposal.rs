@@ -10,7 +10,7 @@ use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::roster::Standing;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{ProposalWithdrawn, Record, Time};
-use muniment_core::{LeafIndex, NodeId, UnixMillis};
+use muniment_core::{LeafIndex, NodeId, UnixMillis, retention};
 use muniment_io::{console, now, utc};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
@@ -97,7 +97,7 @@ pub(crate) async fn run(client: &Client, command: ProposalCommand) -> anyhow::Re
 /// What a proposal does, for those who are asked to approve it.
 #[derive(Serialize)]
 struct Summary {
-    /// The membership change, or else the record's kind. Invitations and cancellations have no separate kind.
+    /// The membership change, `retention`, or else the record's kind. The first two have no separate kind.
     action: &'static str,
     what: String,
 }
@@ -126,6 +126,7 @@ impl Summary {
                     Invitation::decode(text).is_ok_and(|invitation| invitation.replaces().is_some());
                 if replaces { "replacement" } else { "invitation" }
             }
+            (Some(body), _) if retention::is_proposal(body) => "retention",
             _ => view::kind_name(record.stub.kind),
         };
         Ok(Self { action, what })
@@ -210,7 +211,8 @@ impl ProposalDetails {
             lines.extend(change.lines.iter().cloned());
         } else if let Some(Body::CalendarAdopted(proposed)) = body {
             lines.extend(calendar::in_words(&Exceptions::of(proposed)));
-        } else if body.and_then(MembershipDocument::of).is_none() {
+        } else if body.and_then(MembershipDocument::of).is_none() && !body.is_some_and(retention::is_proposal)
+        {
             lines.push(("content", serde_json::to_string_pretty(&record.record[kind])?));
         }
 

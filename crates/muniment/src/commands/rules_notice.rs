@@ -24,10 +24,10 @@ pub(super) fn of_proposal(body: &Body) -> Option<&'static str> {
     between(adopted.rules.saturating_sub(1), adopted.rules)
 }
 
-/// The option of the commands that vote for a rules version.
+/// The option of the commands that vote for a rules version or a floor.
 #[derive(Debug, Args)]
 pub(crate) struct Consent {
-    /// Approve a rules version that lets bureaus read more, without being asked. Required without a terminal.
+    /// Approve without being asked, even if that lets bureaus read more or deletes reports. Required without a terminal.
     #[arg(long)]
     yes: bool,
 }

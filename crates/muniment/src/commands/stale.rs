@@ -20,6 +20,7 @@ use super::finding::FindingCommand;
 use super::licence::LicenceCommand;
 use super::party::PartyCommand;
 use super::record::RecordCommand;
+use super::retention::RetentionCommand;
 use super::tag::{TagArguments, TagCommand};
 use crate::cli::Command;
 use crate::failure;
@@ -58,6 +59,7 @@ pub(super) const fn applies_to(command: &Command) -> bool {
             | Command::Tag(TagArguments { command: Some(TagCommand::Usage(_)), .. })
             | Command::Flag(_)
             | Command::Waiting(_)
+            | Command::Retention(RetentionCommand::Status(_))
             | Command::Calendar(CalendarCommand::Show(_))
             | Command::Finding(FindingCommand::List(_))
             | Command::Case(CaseCommand::List(_) | CaseCommand::Show(_))

@@ -5,7 +5,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::invitation::{Invitation, MembershipDocument};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{CertificateBound, LicenceIssued, Record, Role};
-use muniment_core::{Flag, Judged, Kind, Nature, Stub, UnixMillis, Verdict, parties};
+use muniment_core::{Flag, Judged, Kind, Nature, Stub, UnixMillis, Verdict, parties, retention};
 use muniment_io::utc;
 use muniment_reader::Bureaus;
 use muniment_reader::act::{Act, Consent};
@@ -61,9 +61,11 @@ pub(super) struct RecordJson {
     verdict_bits: u64,
     rules: u8,
     withheld: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    deleted: bool,
     record_digest: String,
     included_in: Option<u64>,
-    /// Null if it is withheld, or the ledger wrote it.
+    /// Null if it is withheld or deleted, or the ledger wrote it.
     pub(super) record: Value,
 }
 
@@ -82,8 +84,9 @@ pub(super) fn json(record: &LedgerRecord) -> anyhow::Result<RecordJson> {
         flags: flags(stub.verdict),
         verdict_bits: stub.verdict.0,
         rules: stub.rules.0,
-        withheld: record.is_withheld(),
-        record_digest: record.record_digest.to_string(),
+        withheld: record.is_withheld() && !record.is_deleted(),
+        deleted: record.is_deleted(),
+        record_digest: if record.is_deleted() { String::new() } else { record.record_digest.to_string() },
         included_in: record.included_in.map(|size| size.0),
         record: body.transpose()?.unwrap_or_default(),
     })
@@ -141,7 +144,9 @@ pub(super) fn end(ms: u64) -> String {
 
 /// What a record is about, as far as this caller may know.
 pub(super) fn about(record: &LedgerRecord, bureaus: &Bureaus) -> String {
-    if record.is_withheld() {
+    if record.is_deleted() {
+        "(deleted)".to_owned()
+    } else if record.is_withheld() {
         "(withheld)".to_owned()
     } else {
         summary(&record.stub, record.record.as_ref(), bureaus)
@@ -259,9 +264,11 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
             format!("bureau {}: {}, {}", bureau.number, bureau.name, roles(bureau.roles()))
         }
         Some(Body::BureauSuspended(bureau)) => format!("suspend {}", bureaus.label(bureau.number)),
-        Some(body @ Body::PolicyAdopted(policy)) => {
-            MembershipDocument::of(body).map_or_else(|| format!("version {}", policy.version), about_members)
-        }
+        Some(body @ Body::PolicyAdopted(policy)) => match retention::proposed(body) {
+            Some(before) => super::retention::in_words(before),
+            None => MembershipDocument::of(body)
+                .map_or_else(|| format!("version {}", policy.version), about_members),
+        },
         Some(Body::MemberAdmitted(member)) => {
             format!("admit {} (node {})", bureaus.label(member.bureau), member.node_id)
         }

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::{ProposalDetails, Vote, state, vote};
 use crate::cli::RowsFormat;
+use crate::commands::retention;
 use crate::commands::rules_notice::{self, Consent};
 use crate::exit::{Exit, Settled};
 use crate::failure;
@@ -80,6 +81,9 @@ async fn approve(client: &Client, leaf: u64, arguments: &ApproveArguments) -> an
     let body = found.record.record.and_then(|record| record.body).context("the proposal has no body")?;
     if let Some(notice) = rules_notice::of_proposal(&body) {
         arguments.consent.obtain(notice)?;
+    }
+    if let Some(notice) = retention::notice(client, &body).await? {
+        arguments.consent.obtain(&notice)?;
     }
 
     vote(client, body).await

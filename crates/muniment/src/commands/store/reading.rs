@@ -119,6 +119,10 @@ impl Source for Metered<'_> {
         self.ledger.get(leaf)
     }
 
+    fn floor(&self) -> BoxFuture<'_, Result<UnixMillis>> {
+        self.ledger.floor()
+    }
+
     fn check(&self, request: CheckAccessRequest) -> BoxFuture<'_, Result<Option<CheckAccessResponse>>> {
         self.ledger.check(request)
     }

@@ -47,7 +47,7 @@ submit() {
 
 by_majority() {
   keep PROPOSAL "$@"
-  as bozhou muniment proposal approve "$PROPOSAL"
+  as bozhou muniment proposal approve "$PROPOSAL" --yes
 }
 
 catch_up() {

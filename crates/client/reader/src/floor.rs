@@ -1,0 +1,73 @@
+//! Questions under a floor. Nodes may have deleted older reports, so none asks for them.
+
+use muniment_core::retention::{can_expire, reaches_before};
+use muniment_core::v1::{Period, Question};
+use muniment_core::{Kind, UnixMillis};
+
+use crate::words::time;
+
+/// Says that a result lacks the older reports.
+#[must_use]
+pub fn in_words(floor: UnixMillis) -> String {
+    format!("WITHOUT REPORTS accepted before {}, which have expired", time(floor))
+}
+
+/// The part of a question from the floor on. `None` if its period ends before that.
+#[must_use]
+pub fn later_part(question: &Question, floor: UnixMillis) -> Option<Question> {
+    let Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
+    let accepted = Some(Period { from_ms: from_ms.max(floor.0), to_ms });
+
+    (to_ms == 0 || to_ms > floor.0).then(|| Question { accepted, ..question.clone() })
+}
+
+/// The part of a question before the floor, for the kinds that never expire. `None` if it has no such part.
+#[must_use]
+pub fn earlier_part(question: &Question, floor: UnixMillis) -> Option<Question> {
+    let lasting = (0..=u8::MAX).filter_map(Kind::from_number).filter(|kind| !can_expire(*kind));
+    let is_asked = |number: &u32| question.kinds.is_empty() || question.kinds.contains(number);
+    let kinds = Vec::from_iter(lasting.map(|kind| u32::from(kind.number())).filter(is_asked));
+
+    let Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
+    let to_ms = if to_ms == 0 { floor.0 } else { to_ms.min(floor.0) };
+    let accepted = Some(Period { from_ms, to_ms });
+
+    (!kinds.is_empty() && from_ms < to_ms).then(|| Question { kinds, accepted, ..question.clone() })
+}
+
+/// Whether any floor could matter to a question.
+#[must_use]
+pub fn may_cut(question: &Question) -> bool {
+    reaches_before(question, UnixMillis(u64::MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::reads::of_kinds;
+
+    const FLOOR: UnixMillis = UnixMillis(100);
+
+    fn accepted(from_ms: u64, to_ms: u64) -> Question {
+        Question { accepted: Some(Period { from_ms, to_ms }), ..Question::default() }
+    }
+
+    #[test]
+    fn the_parts_cover_the_period_and_neither_asks_for_expired_reports() {
+        for (question, expected) in [
+            (Question::default(), [Some((0, 100)), Some((100, 0))]),
+            (accepted(50, 150), [Some((50, 100)), Some((100, 150))]),
+            (accepted(50, 100), [Some((50, 100)), None]),
+            (accepted(100, 150), [None, Some((100, 150))]),
+            (of_kinds(&[Kind::AccessExecuted]), [None, Some((100, 0))]),
+        ] {
+            let parts = [earlier_part(&question, FLOOR), later_part(&question, FLOOR)];
+            for part in parts.iter().flatten() {
+                assert!(part.check().is_ok() && !reaches_before(part, FLOOR), "{part:?}");
+            }
+
+            let periods = parts.map(|part| part?.accepted.map(|period| (period.from_ms, period.to_ms)));
+            assert_eq!(periods, expected, "{question:?}");
+        }
+    }
+}
