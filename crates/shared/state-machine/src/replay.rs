@@ -2,6 +2,7 @@
 
 use muniment_core::members::MemberList;
 use muniment_core::roster::Roster;
+use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::{Flag, Kind, LeafIndex, RulesVersion, Stub, TreeSize, Verdict, v1};
 use thiserror::Error;
@@ -9,13 +10,23 @@ use thiserror::Error;
 use crate::Ledger;
 use crate::applied::Rejection;
 use crate::judge::{Accepted, Candidate, Original};
-use crate::rules::{is_imported, needed_original};
+use crate::rules::{Rechecked, is_imported, needed_original};
 use crate::side::reported_side;
 use crate::state::StateView;
+use crate::state::entities::Authorisation;
 use crate::state::period::Period;
 use crate::state::store::{Storage, StoreFault};
 use crate::state::stream::{SequenceStatus, Stream, StreamContent, short_digest};
 use crate::state::streams::stream_name;
+
+/// The flags that depend on earlier reports.
+const OF_EARLIER_REPORTS: Verdict = Verdict::NONE
+    .with(Flag::A09)
+    .with(Flag::S01)
+    .with(Flag::S02)
+    .with(Flag::S03)
+    .with(Flag::S04)
+    .with(Flag::T03);
 
 /// How a leaf differs from what the rules give.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -70,6 +81,8 @@ pub struct Replay {
     ledger: Ledger,
     /// The first leaf of each epoch, as the handovers prove it.
     epochs: Vec<TreeSize>,
+    /// Whether a deleted report is missing from the state.
+    lacks_reports: bool,
 }
 
 impl Replay {
@@ -86,7 +99,19 @@ impl Replay {
         ledger.state.next_rules = upcoming.rules;
 
         let epochs = roster.lists().iter().map(|list| list.from).collect();
-        Self { ledger, epochs }
+        Self { ledger, epochs, lacks_reports: false }
+    }
+
+    /// Whether a deleted report is missing from the state. The flags that depend on earlier reports are then taken
+    /// from the stubs: A09, S01 to S04 and T03.
+    #[must_use]
+    pub const fn lacks_reports(&self) -> bool {
+        self.lacks_reports
+    }
+
+    /// Continues a replay that [lacked reports](Self::lacks_reports). A state dump does not show that.
+    pub const fn set_lacks_reports(&mut self) {
+        self.lacks_reports = true;
     }
 
     /// What has been decided, but has not begun.
@@ -135,16 +160,34 @@ impl Replay {
     ) -> Result<Result<(), Deviation>, StoreFault> {
         let begun = self.begin(stub);
         let judged = submitted.map_or(Ok(Verdict::NONE), |submitted| self.judge(stub, submitted));
-
-        let head = &mut self.ledger.state.head;
-        head.size = TreeSize::after(head.size.next_leaf());
-        let log_index = head.log_index;
-        self.ledger.state.settle(log_index)?;
+        self.advance()?;
 
         Ok(begun.and(judged).and_then(|computed| match computed == stub.verdict {
             true => Ok(()),
             false => Err(Deviation::Verdict { stated: stub.verdict, computed }),
         }))
+    }
+
+    /// Skips the next leaf, whose body has been deleted. Only later records adopt the floor that allows this, so the
+    /// caller must compare the stub with the floor at the end.
+    ///
+    /// # Errors
+    /// As [`Self::leaf`].
+    pub fn deleted(&mut self, stub: &Stub) -> Result<Result<(), Deviation>, StoreFault> {
+        self.lacks_reports = true;
+
+        let begun = self.begin(stub);
+        self.advance()?;
+        Ok(begun)
+    }
+
+    fn advance(&mut self) -> Result<(), StoreFault> {
+        let head = &mut self.ledger.state.head;
+        head.size = TreeSize::after(head.size.next_leaf());
+
+        let log_index = head.log_index;
+        self.ledger.state.settle(log_index)?;
+        Ok(())
     }
 
     /// Applies a governance record, and skips the leaves before it. Governance depends on no other records,
@@ -204,8 +247,31 @@ impl Replay {
 
     fn judge(&mut self, stub: &Stub, submitted: Submitted<'_>) -> Result<Verdict, Deviation> {
         let Some(body) = &submitted.record.body else { return Ok(stub.verdict) };
+
+        // A correction moves a counter unless its target has expired by then.
+        self.lacks_reports |= submitted.original.is_some_and(|original| {
+            original.record.is_none() && !self.ledger.state.is_expired(&original.stub, stub.accepted_at)
+        });
+
         let repeated = self.deduplicate(stub, submitted)?;
-        Ok(Verdict(self.apply_rules(stub, submitted, body)?.0 | repeated.0))
+        let computed = self.apply_rules(stub, submitted, body)?.0 | repeated.0;
+
+        let unknown = self.unknown_flags(stub, submitted.record).0;
+        Ok(Verdict((computed & !unknown) | (stub.verdict.0 & unknown)))
+    }
+
+    /// The flags of a record that cannot be recomputed without the deleted reports.
+    fn unknown_flags(&self, stub: &Stub, record: &v1::Record) -> Verdict {
+        if !self.lacks_reports {
+            return Verdict::NONE;
+        }
+
+        // A span is judged by the version of its grant that gives the fewest flags, and A09 is one of those.
+        let grant = cited(record).filter(|_| stub.imprecise);
+        let grant = grant.and_then(|leaf| self.ledger.state.get::<Authorisation>(&leaf));
+        let has_choice = grant.is_some_and(|grant| grant.versions.len() > 1 && grant.quota_start().is_some());
+
+        if has_choice { Verdict(OF_EARLIER_REPORTS.0 | Rechecked::FLAGS.0) } else { OF_EARLIER_REPORTS }
     }
 
     /// Returns the rules' flags for a record, and applies its effects.
@@ -260,6 +326,8 @@ impl Replay {
                 }
                 SequenceStatus::AfterGap => Verdict::NONE.with(Flag::S01),
                 SequenceStatus::Reused => Verdict::NONE.with(Flag::S02),
+                // Deleted reports leave more gaps than a stream remembers.
+                SequenceStatus::TooOld if self.lacks_reports => return Ok(Verdict::NONE),
                 SequenceStatus::Duplicate(_) | SequenceStatus::TooOld | SequenceStatus::Exhausted => {
                     return Err(Deviation::Duplicate);
                 }
