@@ -430,6 +430,15 @@ spec:
             summary: "Proposals that have awaited the bureau of {{ $labels.instance }} for a day: {{ $value }}."
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentProposalWaiting.md
 
+        # A deletion cannot be undone, so this lasts for the whole notice.
+        - alert: MunimentFloorPending
+          expr: muniment_listed_alarms{code="FLOOR_PENDING"} > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: A majority has adopted a floor. When its notice ends, {{ $labels.instance }} and the other nodes may delete old reports.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFloorPending.md
+
         # The other alerts about a bridge need its metrics. A bureau without a bridge has no such target.
         - alert: MunimentBridgeDown
           expr: up{job="muniment-bridge"} == 0

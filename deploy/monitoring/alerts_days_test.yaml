@@ -71,6 +71,10 @@ tests:
         values: 0x240
       - series: muniment_proposals_waiting{instance="undecided"}
         values: 0x100 1x140
+      - series: muniment_listed_alarms{instance="on notice", code="FLOOR_PENDING"}
+        values: _x100 1x140
+      - series: muniment_listed_alarms{instance="healthy", code="SLOW_FLUSH"}
+        values: 1x240
       - series: muniment_disk_available_bytes{instance="filling"}
         values: 100000000000-50000000x240
       - series: kube_cronjob_status_last_schedule_time{cronjob="muniment-backup", instance="never uploaded"}
@@ -93,6 +97,7 @@ tests:
           - {labels: '{alertname="MunimentStampsStopped", severity="ticket", instance="anchors of others"}', value: 1}
           - {labels: '{alertname="MunimentBureauRecordsNothing", severity="ticket", instance="only stamps"}', value: 1}
           - {labels: '{alertname="MunimentProposalWaiting", severity="ticket", instance="undecided"}', value: 1}
+          - {labels: '{alertname="MunimentFloorPending", severity="ticket", instance="on notice"}', value: 1}
           - {labels: '{alertname="MunimentDiskFilling", severity="ticket", instance="filling"}', value: 1}
           - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="never uploaded"}', value: 1}
           - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="failed unit"}', value: 1}

@@ -188,6 +188,11 @@ alarm_codes! {
          not appended."
         "If it repeats, report it with the log.",
 
+    FloorPending "FLOOR_PENDING"
+        "A majority has adopted a floor. When its notice ends, nodes delete the reports before it. The alarm is \
+         removed then, or when the floor is cancelled."
+        "@MunimentFloorPending",
+
     ProofInvalid "PROOF_INVALID"
         "A receipt that this member built fails verification. It was not returned."
         "Stop the member and run `munimentd fsck`. Report it with the log.",

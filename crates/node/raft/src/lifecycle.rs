@@ -320,7 +320,7 @@ impl Lifecycle {
     }
 
     /// Removes the listed alarms that have this code.
-    pub(crate) fn withdraw_alarms(&self, code: AlarmCode) {
+    pub fn withdraw_alarms(&self, code: AlarmCode) {
         self.shared.alarms.lock().kept.retain(|alarm| alarm.code != code);
     }
 

@@ -65,7 +65,8 @@ pub trait Leaves {
     /// If it cannot be read.
     fn stub(&self, leaf: LeafIndex) -> Result<Stub, Self::Error>;
 
-    /// A leaf's record, unless the ledger wrote it.
+    /// A leaf's record, unless the ledger wrote it or it has expired. An expired report thus passes its readers on to
+    /// no other record, whether or not its body is deleted yet.
     ///
     /// # Errors
     /// If it cannot be read.
