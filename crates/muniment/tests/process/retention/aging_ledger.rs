@@ -7,7 +7,6 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Outcome, Record, Side, Time};
 use muniment_core::{Reason, UnixMillis};
 use muniment_proto::submission::Level;
-use muniment_storage::SEGMENT_BYTES;
 use serde_json::{Value, json};
 
 use super::clock::{Clock, DAY_MS};
@@ -21,12 +20,6 @@ pub(crate) const DATA_SET: &str = "dataset:vaccinations";
 pub(crate) const CONSUMER: &str = "org:clinic";
 /// Certificates outlast every test. They are valid at the real time too, at which a test's own clients run.
 const CERTIFICATE_DAYS: u32 = 36_500;
-/// Lets a segment fill as quickly as the machine can.
-const SETTINGS: &str = "--set rate.bytes_per_second=1000000000";
-/// More than the frame of a padding report takes.
-const PADDING_BYTES_MAX: u64 = 5_000;
-/// So many padding reports fit into a batch.
-const PADDING_BATCH_MAX: u64 = 200;
 
 /// Running members, the first of which is Hefei's, with a data set and a grant. All nodes and commands of
 /// `bureaus` share one clock. Clients in the test's own process have the real time.
@@ -50,7 +43,7 @@ impl AgingLedger {
         let mut ledger = Self { bureaus, codes: codes.to_vec(), grant: 0, clock };
         for code in codes {
             ledger.extend_certificates(code);
-            ledger.bureaus.start_with(code, SETTINGS);
+            ledger.bureaus.start(code);
         }
         ledger.bureaus.wait_healthy("hefei", codes);
 
@@ -142,50 +135,24 @@ impl AgingLedger {
     /// Hefei writes one batch, and waits until it is cosigned. Returns its leaves.
     pub(crate) fn write(&self, records: &[Record]) -> Vec<u64> {
         let client = self.bureaus.client("hefei");
-        let submit = async |records: &[Record]| {
+        let submit = async || {
             client.submit_batch(&client.prepare_batch(records.to_vec()).unwrap(), Level::Cosigned).await
         };
 
         let results = block_on(async {
-            // The refusal tells the client the ledger's time. One record finds that out at less cost.
-            let mut results = match submit(&records[..1]).await {
+            match submit().await {
+                // The refusal has told the client the ledger's time.
                 Err(error) if matches!(error.reason(), Some(Reason::ClientClock | Reason::Expired)) => {
-                    return submit(records).await.unwrap();
+                    submit().await
                 }
-                first => first.unwrap(),
-            };
-            if records.len() > 1 {
-                results.extend(submit(&records[1..]).await.unwrap());
+                first => first,
             }
-            results
         });
-        results.into_iter().map(|result| result.unwrap().place.unwrap().leaf.0).collect()
+        results.unwrap().into_iter().map(|result| result.unwrap().place.unwrap().leaf.0).collect()
     }
 
-    /// Fills the open segment of reports, because only closed ones are deleted. The next report begins a new one.
-    ///
-    /// That takes about 15,000 reports of the greatest size, whose exchange IDs begin with `padding`.
-    pub(crate) fn close_segment(&self) {
-        let newest = self.segments("hefei/data").pop().expect("a report has begun a segment");
-        let file = self.bureaus.at(&format!("hefei/data/ledger/records/3y/{newest:08}"));
-        let items: Vec<String> = (0..64).map(|item| format!("{item:02}{}", "x".repeat(62))).collect();
-
-        loop {
-            let room = SEGMENT_BYTES.saturating_sub(fs::metadata(&file).unwrap().len());
-            if room == 0 {
-                return;
-            }
-
-            let padding = |number| {
-                let exchange = format!("padding-{newest}-{room:x}-{number:x}");
-                self.report(AccessExecuted { exchange, items: items.clone(), ..self.access() })
-            };
-            let count = (room / PADDING_BYTES_MAX).clamp(1, PADDING_BATCH_MAX);
-            self.write(&(0..count).map(padding).collect::<Vec<_>>());
-        }
-    }
-
-    /// The numbers of the segments of reports in a data directory or a backup, such as `hefei/data`.
+    /// The numbers of the segments of reports in a data directory or a backup, such as `hefei/data`. A new
+    /// one begins every 28 days.
     pub(crate) fn segments(&self, dir: &str) -> Vec<u32> {
         let entries = fs::read_dir(self.bureaus.at(dir).join("ledger/records/3y")).into_iter().flatten();
         let mut numbers: Vec<u32> =
@@ -196,7 +163,19 @@ impl AgingLedger {
 
     /// A majority adopts the floor that keeps so many years. Its notice begins.
     pub(crate) fn adopt_floor(&self, years: u32) {
-        self.bureaus.by_majority(self.majority(), &format!("muniment retention propose --years {years}"));
+        self.adopt(&format!("muniment retention propose --years {years}"));
+    }
+
+    /// Hefei runs a command that proposes something, and a majority approves it.
+    pub(crate) fn adopt(&self, propose: &str) {
+        let mut state = self.run(propose).expect_code(0).stdout;
+        let leaf = state.split_whitespace().nth(1).unwrap().to_owned();
+
+        for code in &self.majority()[1..] {
+            let approve = format!("muniment proposal approve {leaf} --yes");
+            state = self.bureaus.admin(code, &approve).expect_code(0).stdout;
+        }
+        assert!(state.contains("in effect"), "{state}");
     }
 
     /// Lets 31 days pass, and writes a report so that the ledger's time follows.

@@ -15,7 +15,7 @@ const AGE_DAYS: u32 = 1_300;
 const NOTICE_DAYS: u32 = 31;
 
 /// A ledger that began 1,300 days ago. The grant, the licence and the old reports are of that day, and the
-/// reports fill segment 0. The new reports are 31 days old, and begin segment 1.
+/// reports are in segment 0. The new reports are 31 days old, and begin segment 1.
 pub(crate) struct History {
     pub(crate) ledger: AgingLedger,
     /// The leaf that issued [`LICENCE`].
@@ -46,7 +46,6 @@ impl History {
 
         let old = ledger.write_reports(OLD_MARKER, 3);
         on_first_day(&mut ledger);
-        ledger.close_segment();
 
         ledger.advance(AGE_DAYS - NOTICE_DAYS);
         let new = ledger.write_reports(NEW_MARKER, 3);
