@@ -11,16 +11,18 @@ use muniment_core::keys::KeyError;
 use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::v1::record::Body;
-use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize, v1};
+use muniment_core::{LeafIndex, LogIndex, NodeId, RaftTerm, TreeSize, UnixMillis, v1};
 use muniment_state_machine::Scope;
+use muniment_storage::StorageError;
 use muniment_storage::fsck::Finding;
+use muniment_storage::ledger::Deletion;
 use openraft::async_runtime::WatchReceiver as _;
 use openraft::{AsyncRuntime, Instant as _, ServerState};
 use tokio::sync::oneshot;
 
 use crate::answers::{self, Unsigned};
 use crate::apply::published::{LedgerView, ReadError};
-use crate::catch_up::snapshot_server;
+use crate::catch_up::{deletion, snapshot_server};
 use crate::change::obstacles::{self, NodeReport};
 use crate::environment::Environment;
 use crate::health::awaited;
@@ -524,6 +526,23 @@ impl<R: Environment> Handle<R> {
         } else {
             Err(ReadError::NoQuorum(core.timings.peer_call))
         }
+    }
+
+    /// Deletes the closed segments whose reports all lie below a leaf, and their entries in the Raft log. It
+    /// deletes only what the floor in force covers, which must have taken effect at `floor_effective` or later.
+    ///
+    /// Each call takes the steps that are safe now, and nothing continues without one. So after
+    /// [`Deletion::Waiting`], call again in about a second, with a `below` that respects any new hold. Call it
+    /// during a repair too: it tells the repair which segments are not worth fetching.
+    ///
+    /// # Errors
+    /// If a file cannot be read or written, or a repair or an installation has just begun.
+    pub async fn delete_reports(
+        &self,
+        below: LeafIndex,
+        floor_effective: UnixMillis,
+    ) -> Result<Deletion, StorageError> {
+        deletion::advance(&self.core, below, floor_effective).await
     }
 
     /// Asks this node to transfer leadership to another. It is only a hint to Raft.

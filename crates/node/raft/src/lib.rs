@@ -63,6 +63,7 @@ pub use health::status::{Role, Status};
 pub use lifecycle::NodeState;
 pub use log::log_storage::LogStorage;
 pub use log::type_config::TypeConfig;
+pub use muniment_storage::ledger::Deletion;
 pub use node::{Node, Storages};
 pub use notary::{CheckpointContext, Notary, OwnState};
 pub use options::{Limits, NodeKeys, Options, Timings};

@@ -53,6 +53,7 @@ use crate::queues::Queues;
 use crate::seal::board::{Board, Cosigned};
 use crate::seal::seal_worker::SealWorker;
 use crate::shared::core::Core;
+use crate::shared::deletion_state::DeletionState;
 use crate::shared::disk_space::DiskSpace;
 use crate::shared::evaluator::Answering;
 use crate::shared::files_worker::{Files, files};
@@ -478,10 +479,12 @@ impl<R: Environment> Parts<R> {
             current: self.current,
             state_dir: self.state_dir,
             snapshots,
+            deletion: DeletionState::default(),
             answering: Answering::new(options.keys.admission.clone()),
             space,
             workers: WorkerQueues {
                 files: self.files,
+                log: self.queue,
                 submissions: queues.submissions.sender(),
                 entry_wanted: tokio::sync::Notify::new(),
                 apply: queues.apply.sender(),

@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use muniment_core::LeafIndex;
 use thiserror::Error;
 
 /// A disk failure, damaged data or an invalid request.
@@ -44,6 +45,12 @@ pub enum StorageError {
         offset: u64,
         /// What is wrong there.
         what: String,
+    },
+    /// The leaf is an expired report whose body this node has deleted. This is not damage.
+    #[error("leaf {leaf} is an expired report that this node has deleted; an older backup may have it")]
+    Pruned {
+        /// The leaf. Its stub and its proofs can still be read.
+        leaf: LeafIndex,
     },
     /// The caller's request is invalid. Nothing was written.
     #[error("refused: {what}")]
@@ -86,7 +93,7 @@ impl StorageError {
                 );
                 is_no_file || error.raw_os_error().is_some_and(|error| UNREADABLE.contains(&error))
             }
-            Self::Io { .. } | Self::Full { .. } | Self::Refused { .. } => false,
+            Self::Io { .. } | Self::Full { .. } | Self::Pruned { .. } | Self::Refused { .. } => false,
         }
     }
 

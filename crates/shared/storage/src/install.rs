@@ -10,6 +10,9 @@
 //! The bytes are then appended to the local files. `ledger.incoming/CURRENT` is written first: once it is
 //! durable, the next start finishes what a crash interrupts. Before that nothing has changed, and the next
 //! attempt reuses the fetched bytes.
+//!
+//! The peer may have deleted more reports than this node, or fewer. An installation changes neither which old
+//! reports this node has, nor which it has deleted.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -74,7 +77,8 @@ impl Incoming {
     ///
     /// # Errors
     /// [`StorageError::Refused`] if the manifest has another ledger, size or root, ends before the local
-    /// files, or has no state dump for its last entry. [`StorageError::Full`] if the files do not fit.
+    /// files, lacks the reports that follow them, or has no state dump for its last entry.
+    /// [`StorageError::Full`] if the files do not fit.
     /// Otherwise a disk error.
     pub fn begin(
         data_dir: &DataDir,
@@ -101,10 +105,10 @@ impl Incoming {
         let local = Current::load(&*disk, &ledger_dir)?.unwrap_or_else(|| Current::empty(&identity));
         // An earlier attempt's data starts where the local files ended at that time.
         let base = match Plan::load(&*disk, &dir)?.map(|plan| plan.base) {
-            Some(earlier) if earlier.point.size <= local.point.size => earlier,
+            Some(earlier) if is_continued(&earlier, &local, &manifest) => earlier,
             earlier => {
                 if earlier.is_some() {
-                    // The local files are shorter now, so the fetched data does not continue them.
+                    // The fetched data does not continue the local files any more.
                     remove_dir(&*disk, &dir)?;
                 }
                 local
@@ -117,6 +121,7 @@ impl Incoming {
             return Err(StorageError::refused(what));
         }
 
+        let manifest = with_own_reports(manifest, &base)?;
         let plan = Plan { base, manifest };
         let files = plan.files();
         let wanted =
@@ -179,10 +184,17 @@ impl Incoming {
     /// # Errors
     /// A disk error, or [`StorageError::Corrupt`] with the first invalid file, which discards all fetched
     /// data.
-    pub fn finish(self, state: Result<LeafCheck<'_>, String>) -> Result<Fetched, StorageError> {
+    pub fn finish(mut self, state: Result<LeafCheck<'_>, String>) -> Result<Fetched, StorageError> {
         if self.dump_cursors.get().is_none() {
             self.state()?;
         }
+
+        // The floor is the certified state's, whatever the peer claims. This node's own deletions are proven.
+        let deleted = &mut self.plan.manifest.current.deleted;
+        if *deleted != self.plan.base.deleted {
+            deleted.floor = state.as_ref().ok().and_then(|state| state.expired_before()).unwrap_or_default();
+        }
+
         let checked = state.map_err(|reason| self.dump_error(0, reason)).and_then(|state| self.check(state));
         self.discard_if_corrupt(checked)?;
         Ok(Fetched(self))
@@ -369,8 +381,12 @@ impl Fetched {
     pub fn install(self, data_dir: &DataDir) -> Result<(), StorageError> {
         let Incoming { disk, ledger_dir, dir, plan, .. } = self.0;
         let mut current = plan.manifest.current;
-        let held = Current::load(&*disk, &ledger_dir)?.map(|current| current.lengths).unwrap_or_default();
-        current.lengths.extend(held.into_iter().filter(|(file, _)| !file.is_common()));
+        if let Some(held) = Current::load(&*disk, &ledger_dir)? {
+            // This node may have deleted more since the fetch began.
+            current.drop_reports(held.deleted);
+            current.lengths.extend(held.lengths.into_iter().filter(|(file, _)| !file.is_common()));
+        }
+
         sync_dirs(&*disk, &dir)?;
         // From here on the next start finishes what a crash interrupts.
         current.store(&*disk, &dir)?;
@@ -400,6 +416,43 @@ pub fn install(
     }
 
     incoming.finish(Ok(leaf_check))?.install(data_dir)
+}
+
+/// Makes a peer's manifest list the old reports that this node has, and none that it has deleted.
+fn with_own_reports(manifest: Manifest, local: &Current) -> Result<Manifest, StorageError> {
+    let mut current = manifest.current;
+    let offered = current.deleted;
+    let end = local.cursors.reports();
+
+    if offered.segments <= end.segment {
+        // A closed segment of reports can have any length, so the peer's word must not shorten or extend one.
+        for (file, own) in local.lengths.iter().filter(|(file, _)| file.is_report_segment_below(u32::MAX)) {
+            let length = current.lengths.entry(*file).or_default();
+            *length = if file.is_report_segment_below(end.segment) { *own } else { (*length).max(*own) };
+        }
+
+        current.lengths.retain(|file, _| !local.deleted.contains(*file));
+        current.deleted = local.deleted;
+    } else if local.lengths.keys().any(|file| offered.contains(*file)) {
+        // Only the oldest reports can be absent, and a hold may forbid deleting those of this node.
+        return Err(StorageError::refused(format!(
+            "this node's files end at leaf {}, and the peer has deleted the reports below leaf {}; stop this \
+             node, move its data directory aside, and start it with an empty one",
+            local.point.size, offered.kept_from
+        )));
+    }
+
+    Ok(Manifest { current })
+}
+
+/// Whether data that was fetched beyond an `earlier` recovery point still continues the local files.
+fn is_continued(earlier: &Current, local: &Current, manifest: &Manifest) -> bool {
+    let has_same_reports = earlier.cursors.reports() == local.cursors.reports();
+    let has_no_gap = manifest.current.deleted.segments <= earlier.cursors.reports().segment;
+
+    earlier.point.size <= local.point.size
+        && earlier.deleted == local.deleted
+        && (has_same_reports || has_no_gap)
 }
 
 /// Removes the files below `dir` that are not in `wanted` or are longer than it says. Returns the total

@@ -36,6 +36,7 @@ mod segment;
 mod side_files;
 pub mod snapshot_dir;
 mod space;
+mod stray_reports;
 mod unused;
 
 pub use aborts::Aborts;

@@ -108,6 +108,12 @@ impl Manifest {
         self.current.point.leaf
     }
 
+    /// The reports below this leaf are omitted; 0 if none is. Only a check of the files proves that they may be.
+    #[must_use]
+    pub const fn kept_from(&self) -> LeafIndex {
+        self.current.deleted.kept_from
+    }
+
     /// The last entry applied.
     #[must_use]
     pub const fn position(&self) -> Option<EntryPosition> {

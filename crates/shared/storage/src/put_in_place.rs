@@ -73,7 +73,9 @@ pub(crate) fn put_in_place(disk: &dyn Disk, data_dir: &Path) -> Result<(), Stora
         return Err(StorageError::corrupt(&incoming.join(MANIFEST_FILE), 0, "it is missing"));
     };
 
-    let files = plan.files();
+    let mut files = plan.files();
+    files.retain(|file| LedgerFile::parse(&file.name).is_none_or(|file| !current.deleted.contains(file)));
+
     for ManifestFile { name, .. } in &files {
         let path = ledger.join(name);
         let parent = path.parent().unwrap_or(&ledger);

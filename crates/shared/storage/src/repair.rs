@@ -40,6 +40,8 @@ pub struct Repair {
     copied: BTreeSet<LedgerFile>,
     /// The damage found in the local files, to be recorded in `damaged/`.
     local_findings: Vec<Finding>,
+    /// So many of the oldest segments of reports are about to be deleted, and are not repaired.
+    deletable_segments: u32,
 }
 
 /// The result of checking a repair.
@@ -77,7 +79,29 @@ impl Repair {
             current,
             copied: BTreeSet::new(),
             local_findings: Vec::new(),
+            deletable_segments: 0,
         })
+    }
+
+    /// Ignores damage in the first `segments` segments of reports, which this node is about to delete. The
+    /// peers may have done so already. Those that are too short are padded, so that the files can be opened.
+    ///
+    /// # Errors
+    /// If disk I/O fails.
+    pub fn skipping_reports(self, segments: u32) -> Result<Self, StorageError> {
+        let disk = &*self.disk;
+        let deletable =
+            self.current.lengths.iter().filter(|(file, _)| file.is_report_segment_below(segments));
+
+        for (file, length) in deletable {
+            let path = file.path(&self.ledger_dir());
+            let handle = disk.open(&path).or_else(|_| disk.create(&path)).at("create", &path)?;
+            if handle.len().at("measure", &path)? < *length {
+                handle.set_len(*length).at("extend", &path)?;
+            }
+        }
+
+        Ok(Self { deletable_segments: segments, ..self })
     }
 
     /// The tree size of the files under repair.
@@ -153,7 +177,9 @@ impl Repair {
     /// If disk I/O fails.
     pub fn check(mut self, leaf_check: LeafCheck<'_>) -> Result<Checked, StorageError> {
         let overlay = self.overlay();
-        let mut report = check_ledger(&overlay, &overlay.dir, &self.identity, leaf_check)?;
+        // A node that started with damaged files has no state, so the recorded floor applies.
+        let mut report = check_ledger(&overlay, &overlay.dir, &self.identity, leaf_check, None)?;
+        report.findings.retain(|found| !found.is_in_reports_below(self.deletable_segments));
         // The next start recovers from damage in the files that are local to this node.
         report.findings.retain(|found| found.is_in_common_file() || found.file == CURRENT_FILE);
 
@@ -177,7 +203,7 @@ impl Repair {
     /// [`StorageError::Full`] if there is no space for the copies.
     pub fn suspects(&self, known: &[Finding]) -> Result<Vec<ManifestFile>, StorageError> {
         let mut suspects = BTreeSet::new();
-        for finding in known {
+        for finding in known.iter().filter(|found| !found.is_in_reports_below(self.deletable_segments)) {
             let Some(file) = self.common_file(finding) else { return Ok(Vec::new()) };
             suspects.insert(file);
             suspects.extend(counterpart(file, finding.offset));

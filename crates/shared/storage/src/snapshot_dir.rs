@@ -9,7 +9,8 @@ use std::sync::Arc;
 use crate::disk::Disk;
 use crate::error::{At as _, StorageError};
 use crate::fsck::{
-    CopyCheck, Finding, LeafCheck, Part, Report, check_beyond, check_lengths, drop_findings_in_missing_files,
+    CopyCheck, Finding, LeafCheck, Part, Report, check_beyond, check_deleted, check_lengths,
+    drop_findings_in_missing_files,
 };
 use crate::identity::Identity;
 use crate::install::IncomingFile;
@@ -36,6 +37,13 @@ pub fn held_bytes(manifest: Option<&Manifest>, name: &str) -> u64 {
         (manifest.dump_name()? == name).then_some(dump.bytes)
     };
     manifest.and_then(|manifest| of_evidence(manifest).or_else(|| of_dump(manifest))).unwrap_or(0)
+}
+
+/// A manifest's recovery point, with the state's floor instead of the one that it claims.
+fn with_floor(manifest: &Manifest, leaf_check: LeafCheck<'_>) -> Current {
+    let mut current = manifest.current.clone();
+    current.deleted.floor = leaf_check.expired_before().unwrap_or_default();
+    current
 }
 
 impl SnapshotDir {
@@ -110,7 +118,8 @@ impl SnapshotDir {
         }
     }
 
-    /// Checks every byte of the evidence files that `manifest` has beyond `base`, up to its root.
+    /// Checks every byte of the evidence files that `manifest` has beyond `base`, up to its root. It may
+    /// omit only reports that `leaf_check` knows to be expired.
     ///
     /// # Errors
     /// If disk I/O fails. Damage is in the report.
@@ -120,9 +129,11 @@ impl SnapshotDir {
         manifest: &Manifest,
         leaf_check: LeafCheck<'_>,
     ) -> Result<Report, StorageError> {
+        // Segments that `base` omits were never checked here.
+        let base = base.filter(|base| base.current.deleted.segments <= manifest.current.deleted.segments);
         let base = base.map_or_else(|| Current::empty(&self.identity), |base| base.current.clone());
         let mut report = Report::default();
-        let points = (&base, &manifest.current);
+        let points = (&base, &with_floor(manifest, leaf_check));
         check_beyond(&*self.disk, &self.dir, &self.identity, points, leaf_check, &mut report)?;
         drop_findings_in_missing_files(&mut report);
         Ok(report)
@@ -140,7 +151,7 @@ impl SnapshotDir {
         leaf_check: LeafCheck<'_>,
     ) -> Result<Report, StorageError> {
         let Self { disk, dir, identity } = self;
-        let current = &manifest.current;
+        let current = &with_floor(manifest, leaf_check);
 
         let mut report = Report::default();
         check_lengths(&**disk, dir, current, &mut report)?;
@@ -152,6 +163,8 @@ impl SnapshotDir {
             }
             check.check_stripe(stripe, &mut report)?;
         }
+
+        check_deleted(&**disk, dir, current, &mut report)?;
         Ok(report)
     }
 

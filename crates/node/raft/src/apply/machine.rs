@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 
 use muniment_core::batch::BatchHeader;
-use muniment_core::{LeafIndex, LogIndex, RaftTerm, TreeSize};
+use muniment_core::{LeafIndex, LogIndex, RaftTerm, Stub, TreeSize};
 use muniment_state_machine::judge::Original;
 use muniment_state_machine::{Applied, EntryPosition, Halt, Ledger, StoreFault, VerifiedBatch, verify_batch};
 use muniment_storage::ledger::{AppendBatch, AppendLeaf, BackgroundSync, RecoveryPointMeta, View, Writer};
@@ -247,7 +247,15 @@ impl Machine {
 
 /// Reads the record that a correction is about.
 pub(crate) fn read_original(writer: &Writer, leaf: LeafIndex) -> Result<Option<Original>, ApplyError> {
-    Ok(Original::of(writer.checked_leaf(leaf)?))
+    match writer.checked_leaf(leaf) {
+        Err(StorageError::Pruned { .. }) => {
+            let stub = Stub::decode(&writer.stub(leaf)?);
+            let stub =
+                stub.map_err(|error| StorageError::Refused { what: format!("leaf {leaf}: {error}") })?;
+            Ok(Some(Original::deleted(stub)))
+        }
+        checked => Ok(Original::of(checked?)),
+    }
 }
 
 /// The first eight bytes of a root, as entry headers carry them.

@@ -1,5 +1,6 @@
 //! Certified snapshots, and catching up a member that is too far behind for the Raft log.
 
+pub(crate) mod deletion;
 pub(crate) mod derive;
 pub(crate) mod fetch;
 pub(crate) mod meter;

@@ -71,7 +71,7 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
 }
 
 /// Whether a peer is fetching the offered snapshot. Offering a newer one would make it start again.
-fn must_keep_snapshot<R: Environment>(core: &Core<R>) -> bool {
+pub(super) fn must_keep_snapshot<R: Environment>(core: &Core<R>) -> bool {
     let limits = &core.limits;
     let fits = |kept: LogIndex| core.current.index().is_none_or(|snapshot| snapshot >= kept);
     let kept = core

@@ -11,6 +11,7 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::founding::Founding;
 use muniment_core::{LogIndex, NodeId};
 use muniment_storage::StorageError;
+use muniment_storage::ledger::LedgerFile;
 use muniment_storage::manifest::ManifestFile;
 use muniment_storage::repair::{Checked, Repair, VerifiedRepair};
 use openraft::AsyncRuntime;
@@ -55,9 +56,10 @@ impl From<StorageError> for RepairError {
     fn from(error: StorageError) -> Self {
         match error {
             StorageError::Full { .. } => Self::Transient(error.to_string()),
-            StorageError::Corrupt { .. } | StorageError::Io { .. } | StorageError::Refused { .. } => {
-                Self::Fatal(error.to_string())
-            }
+            StorageError::Corrupt { .. }
+            | StorageError::Io { .. }
+            | StorageError::Pruned { .. }
+            | StorageError::Refused { .. } => Self::Fatal(error.to_string()),
         }
     }
 }
@@ -235,6 +237,13 @@ async fn await_log<R: Environment>(
 
 /// Repairs the known damage. If that is not enough, checks all files. Returns whether it checked all.
 async fn attempt<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
+    let damage = core.lifecycle.damage();
+    let deletable = core.deletion.deletable_segments();
+    if !damage.is_empty() && damage.iter().all(|found| found.is_in_reports_below(deletable)) {
+        tracing::warn!("the damaged reports are not repaired, because they are about to be deleted");
+        return begin(core).await.map(|_| false);
+    }
+
     let reason = match repair_known(core).await {
         Ok(true) => return Ok(false),
         Ok(false) => "replacing the files known to be damaged is not enough".to_owned(),
@@ -244,6 +253,12 @@ async fn attempt<R: Environment>(core: &Core<R>) -> Result<bool, RepairError> {
     };
     core.lifecycle.alarm(AlarmCode::FullCheckStarted, format!("checking all evidence files: {reason}"));
     repair_all(core).await.map(|()| true)
+}
+
+async fn begin<R: Environment>(core: &Core<R>) -> Result<Repair, RepairError> {
+    let deletable = core.deletion.deletable_segments();
+    let begun = core.workers.files.run(move |data| Repair::begin(data)?.skipping_reports(deletable));
+    Ok(begun.await.ok_or(RepairError::Stopped)??)
 }
 
 /// Replaces the damaged files with those of the first peer whose copies are valid. Returns whether there was
@@ -264,7 +279,7 @@ async fn fetch_known<R: Environment>(
     from: NodeId,
 ) -> Result<Option<VerifiedRepair>, RepairError> {
     let mut known = core.lifecycle.damage();
-    let mut repair = core.workers.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
+    let mut repair = begin(core).await?;
     let mut meter = Meter::new(core, Purpose::Repair, repair.size());
 
     loop {
@@ -291,7 +306,7 @@ async fn fetch_known<R: Environment>(
 
 /// Checks everything, fetches what is damaged, checks everything again, and puts the copies in place.
 async fn repair_all<R: Environment>(core: &Core<R>) -> Result<(), RepairError> {
-    let mut repair = core.workers.files.run(Repair::begin).await.ok_or(RepairError::Stopped)??;
+    let mut repair = begin(core).await?;
     let size = repair.size();
     let mut found = String::new();
     let mut meter = Meter::new(core, Purpose::Repair, size);
@@ -341,9 +356,27 @@ async fn fetch<R: Environment>(
         let begun = core.workers.files.run(move |_| repair.copy(&about).map(|copy| (repair, copy))).await;
         let copy;
         (repair, copy) = begun.ok_or(RepairError::Stopped)??;
-        fetch_file(core, &source, &name, copy, meter).await?;
+        fetch_file(core, &source, &name, copy, meter)
+            .await
+            .map_err(|error| with_remedy(core, &name, error))?;
     }
     Ok(repair)
+}
+
+/// Adds what to do if no peer returns a segment of reports, which they may all have deleted.
+fn with_remedy<R: Environment>(core: &Core<R>, name: &str, error: FetchError) -> FetchError {
+    let view = core.published.view();
+    // A node that started with damaged files has no state, and so knows no floor.
+    let may_have_floor = view.state.floor().is_some() || view.log_index.is_none();
+    let has_reports = LedgerFile::parse(name).is_some_and(|file| file.is_report_segment_below(u32::MAX));
+
+    match error {
+        FetchError::NoResponse(what) if may_have_floor && has_reports => FetchError::NoResponse(format!(
+            "{what}; if they have all deleted it as expired, stop this member, and copy that file from a backup \
+             or start with an empty data directory"
+        )),
+        error => error,
+    }
 }
 
 /// Installs the copies after a last check: the files must also lead to the root that q bureaus signed.

@@ -105,6 +105,9 @@ async fn check_until_intact<R: Environment>(core: &Core<R>, file: LedgerFile) {
     let mut is_intact = false;
     while !is_intact {
         wait_repaired(core).await;
+        if file.is_report_segment_below(core.deletion.deletable_segments()) {
+            return;
+        }
 
         let checked = core.workers.files.run(move |data| {
             // A file that cannot be read counts as damaged too.

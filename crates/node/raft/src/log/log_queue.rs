@@ -36,6 +36,8 @@ pub(crate) enum Write {
     Intent(Intent),
     TruncateAfter(Option<LogIndex>),
     Purge(RaftLogId),
+    /// Continues in a new file, so that a purge of the entries so far leaves none of their bytes.
+    CleanSegment,
 }
 
 struct Job {
@@ -165,6 +167,8 @@ impl LogWorker {
                 Write::Purge(upto) => {
                     frames.push(Frame::Purge { upto: LogIndex(upto.index), log_id: next() });
                 }
+                // Earlier writes of this group then go to the new file too.
+                Write::CleanSegment => self.writer.begin_clean_segment()?,
             }
         }
         frames.extend(committed.as_deref().map(Frame::Committed));
@@ -215,7 +219,11 @@ impl Write {
     fn bytes(&self) -> usize {
         match self {
             Self::Entries(entries) => entries.iter().map(|entry| entry.bytes.len()).sum(),
-            Self::Vote(_) | Self::Intent(_) | Self::TruncateAfter(_) | Self::Purge(_) => 64,
+            Self::Vote(_)
+            | Self::Intent(_)
+            | Self::TruncateAfter(_)
+            | Self::Purge(_)
+            | Self::CleanSegment => 64,
         }
     }
 
@@ -224,7 +232,7 @@ impl Write {
         match self {
             Self::Vote(vote) => Some(codec::encode_vote(vote)),
             Self::Purge(upto) => Some(codec::encode_log_id(upto)),
-            Self::Entries(_) | Self::Intent(_) | Self::TruncateAfter(_) => None,
+            Self::Entries(_) | Self::Intent(_) | Self::TruncateAfter(_) | Self::CleanSegment => None,
         }
     }
 
@@ -233,7 +241,7 @@ impl Write {
         match self {
             Self::Entries(entries) => entries.last().map(|entry| entry.raft_term.0),
             Self::Purge(upto) => Some(upto.leader_id.term),
-            Self::Vote(_) | Self::Intent(_) | Self::TruncateAfter(_) => None,
+            Self::Vote(_) | Self::Intent(_) | Self::TruncateAfter(_) | Self::CleanSegment => None,
         }
     }
 

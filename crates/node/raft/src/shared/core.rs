@@ -20,6 +20,7 @@ use crate::peers::capacity::Capacity;
 use crate::peers::membership::Membership;
 use crate::peers::transport::Transport;
 use crate::seal::board::Cosigned;
+use crate::shared::deletion_state::DeletionState;
 use crate::shared::disk_space::DiskSpace;
 use crate::shared::evaluator::Answering;
 use crate::shared::peer_health::{MISSING_AFTER, PeerHealth, QuorumLost, SILENCE_MAX};
@@ -48,6 +49,7 @@ pub(crate) struct Core<R: Environment> {
     pub(crate) current: CurrentSnapshot,
     pub(crate) state_dir: StateDir,
     pub(crate) snapshots: Snapshots,
+    pub(crate) deletion: DeletionState,
     pub(crate) answering: Answering,
     pub(crate) space: DiskSpace,
     pub(crate) workers: WorkerQueues<R>,

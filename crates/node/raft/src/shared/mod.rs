@@ -1,6 +1,7 @@
 //! The state that all tasks of a node share.
 
 pub(crate) mod core;
+pub(crate) mod deletion_state;
 pub(crate) mod disk_space;
 pub(crate) mod evaluator;
 pub(crate) mod files_worker;

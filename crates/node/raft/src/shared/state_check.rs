@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::leaf::OpenLeaf;
-use muniment_core::{BureauNumber, Hash, LeafIndex};
+use muniment_core::{BureauNumber, Hash, LeafIndex, UnixMillis};
 use muniment_state_machine::StateView;
 use muniment_storage::Identity;
 use muniment_storage::fsck::{CheckLeaf, check_leaves};
@@ -34,5 +34,9 @@ impl CheckLeaf for StateCheck {
         self.state
             .check_signer(leaf, submitter, public_key)
             .unwrap_or_else(|fault| Err(format!("leaf {leaf} cannot be checked: {fault}")))
+    }
+
+    fn expired_before(&self) -> Option<UnixMillis> {
+        Some(self.state.expired_before())
     }
 }

@@ -3,11 +3,13 @@
 use tokio::sync::{Mutex, Notify, mpsc};
 
 use crate::environment::Environment;
+use crate::log::log_queue::LogQueue;
 use crate::messages::{ApplyCommand, SealTask, Waiting};
 use crate::shared::files_worker::Files;
 
 pub(crate) struct WorkerQueues<R: Environment> {
     pub(crate) files: Files,
+    pub(crate) log: LogQueue,
     /// To the admitter.
     pub(crate) submissions: mpsc::UnboundedSender<Waiting>,
     /// Asks the proposer for an entry, even an empty one.

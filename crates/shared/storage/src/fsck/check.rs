@@ -5,12 +5,13 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use muniment_core::TreeSize;
+use muniment_core::{TreeSize, UnixMillis};
 
 use super::frames::Frames;
 use super::leaf_check::LeafCheck;
 use super::leaves::{Leaves, lengths};
 use super::report::Report;
+use super::reports::check_deleted;
 use crate::data_dir::{OpenError, lock_data_dir};
 use crate::disk::Disk;
 use crate::duplicated::{RESTORED_FROM_COPY, copy_of, describe_damage, has_damaged_copy};
@@ -56,7 +57,7 @@ pub fn fsck(disk: &Arc<dyn Disk>, data_dir: &Path, leaf_check: LeafCheck<'_>) ->
         return Ok(report);
     }
 
-    let mut ledger = check_ledger(&**disk, &ledger_dir, &identity, leaf_check)?;
+    let mut ledger = check_ledger(&**disk, &ledger_dir, &identity, leaf_check, leaf_check.expired_before())?;
     drop_findings_in_missing_files(&mut ledger);
     check_small_files(&**disk, data_dir, &mut report)?;
 
@@ -136,21 +137,23 @@ fn load_identity(
     Ok(copy)
 }
 
-/// Checks a ledger directory. Paths in findings are relative to it.
+/// Checks a ledger directory. Paths in findings are relative to it. `floor` replaces the recorded one.
 pub(crate) fn check_ledger(
     disk: &dyn Disk,
     dir: &Path,
     identity: &Identity,
     leaf_check: LeafCheck<'_>,
+    floor: Option<UnixMillis>,
 ) -> Result<Report, StorageError> {
     let mut report = Report::default();
-    let Some(current) = load_point(disk, dir, identity, CURRENT_FILE, &mut report)? else {
+    let Some(mut current) = load_point(disk, dir, identity, CURRENT_FILE, &mut report)? else {
         if report.is_sound() {
             report.find(CURRENT_FILE, 0, 0, MISSING);
         }
         return Ok(report);
     };
 
+    current.deleted.floor = floor.unwrap_or(current.deleted.floor);
     check_current(disk, dir, identity, &current, leaf_check, &mut report)?;
     for name in [DERIVED_FILE, DERIVING_FILE] {
         if let Some(point) = load_point(disk, dir, identity, name, &mut report)? {
@@ -256,7 +259,8 @@ pub(crate) fn check_beyond(
     report: &mut Report,
 ) -> Result<(), StorageError> {
     check_lengths(disk, dir, current, report)?;
-    Leaves::new(disk, dir, identity, (base, current), leaf_check)?.check(report)
+    Leaves::new(disk, dir, identity, (base, current), leaf_check)?.check(report)?;
+    check_deleted(disk, dir, current, report)
 }
 
 /// Checks a ledger directory against a recovery point.
@@ -333,7 +337,7 @@ pub(crate) fn check_lengths(
     let live = live_segments(&found, &current.lengths);
     for (file, length) in &found {
         if !current.lengths.contains_key(file) {
-            let is_obsolete = !file.is_common() && !live.contains(file);
+            let is_obsolete = !file.is_common() && !live.contains(file) || current.deleted.contains(*file);
             let why = if is_obsolete { "no longer" } else { "not yet" };
             report.notes.push(format!("{file}: {length} bytes, {why} in a recovery point"));
         }

@@ -193,7 +193,7 @@ impl CopyCheck<'_> {
         }
 
         let is_last = !self.current.lengths.contains_key(&sequence.file(segment + 1));
-        if is_last && Some(frames.end()) != self.current.cursors.of(sequence) {
+        if is_last && !self.current.cursors.ends_with(sequence, frames.end()) {
             let file = sequence.file(segment).relative();
             report.find(file, bytes.start, 0, "the frames do not end where the recovery point says");
         }
@@ -283,7 +283,7 @@ impl CopyCheck<'_> {
     ) -> Result<(), StorageError> {
         let Some(item) = frames.next(report)? else {
             let end = frames.end();
-            if Some(end) != self.current.cursors.of(sequence) {
+            if !self.current.cursors.ends_with(sequence, end) {
                 let what = "the frames do not end where the recovery point says";
                 report.find(frames.name(end.segment), end.offset.into(), 0, what);
             }
@@ -359,16 +359,22 @@ impl CopyCheck<'_> {
         Ok(count)
     }
 
-    /// For each segment sequence, the cursor at these leaves' first frame, or at its end if they have none.
+    /// For each segment sequence, the cursor at these leaves' first kept frame, or at its end if they have none.
     fn cursors(&self, leaves: Range<u64>, report: &mut Report) -> Result<Cursors, StorageError> {
-        if leaves.start == 0 {
+        let kept_from = self.current.deleted.kept_from.0;
+        if leaves.start == 0 && kept_from == 0 {
             return Ok(Cursors::default());
         }
 
         let mut cursors = self.current.cursors;
         for class in RetentionClass::ALL {
             let sequence = Sequence::Records(class);
-            if let Some((_, frame)) = self.first_with_frame(sequence, leaves.clone())? {
+            let first = if sequence == Sequence::REPORTS {
+                kept_from.clamp(leaves.start, leaves.end)
+            } else {
+                leaves.start
+            };
+            if let Some((_, frame)) = self.first_with_frame(sequence, first..leaves.end)? {
                 *cursors.records(class) = self.cursor(sequence, frame, report)?;
             }
         }

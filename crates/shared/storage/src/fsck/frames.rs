@@ -92,6 +92,13 @@ impl<'a> Frames<'a> {
         Self { segment, lost: true, ..Self::new(disk, dir, sequence, lengths) }
     }
 
+    /// Starts elsewhere. Nothing may have been read yet.
+    pub(super) fn restart_at(&mut self, start: Cursor) {
+        self.segment = start.segment;
+        self.chain = start.chain();
+        self.start = Some(start);
+    }
+
     pub(super) fn name(&self, segment: u32) -> String {
         self.sequence.file(segment).relative()
     }

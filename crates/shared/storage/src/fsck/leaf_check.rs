@@ -2,7 +2,7 @@
 
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::leaf::{OpenLeaf, check_each};
-use muniment_core::{BureauNumber, Hash, LeafIndex};
+use muniment_core::{BureauNumber, Hash, LeafIndex, UnixMillis};
 
 use crate::identity::Identity;
 
@@ -26,6 +26,12 @@ pub trait CheckLeaf: Sync {
     ) -> Result<(), String> {
         let _ = (leaf, submitter, public_key);
         Ok(())
+    }
+
+    /// The floor in force according to the state, or `None` without a state. Then a peer's files may lack no
+    /// report, and a node's own are checked against the floor that it recorded when it deleted.
+    fn expired_before(&self) -> Option<UnixMillis> {
+        None
     }
 }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use muniment_core::digest::record_digest;
 use muniment_core::leaf::{CHUNK_LEAVES, OpenLeaf};
-use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub};
+use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub, retention};
 use rayon::iter::ParallelIterator as _;
 use rayon::slice::ParallelSlice as _;
 
@@ -13,6 +13,7 @@ use super::admissions::{Admissions, Slot};
 use super::frames::{Frames, Item};
 use super::leaf_check::LeafCheck;
 use super::report::Report;
+use super::reports::ReportLayout;
 use super::rows::Rows;
 use super::tree::{StubState, TreeCheck};
 use crate::disk::Disk;
@@ -23,6 +24,7 @@ use crate::ledger::LedgerFile;
 use crate::ledger::address::{ADDRESS_LENGTH, Address};
 use crate::ledger::current::{CURRENT_FILE, Current};
 use crate::ledger::cursor::{Cursor, Cursors, Sequence};
+use crate::ledger::deleted::Deleted;
 
 /// The memory for leaves read ahead, small enough that they stay in the CPU cache until they are checked.
 const AHEAD_BYTES: usize = 2 << 20;
@@ -40,6 +42,10 @@ pub(super) struct Leaves<'a> {
     /// By [`RetentionClass::number`].
     records: Vec<Records<'a>>,
     admissions: Admissions<'a>,
+    layout: ReportLayout,
+    deleted: Deleted,
+    /// Whether the starting cursor is before the deleted reports. Otherwise it has passed them already.
+    starts_in_deleted: bool,
 }
 
 /// The stored data of a leaf, as far as it is readable.
@@ -51,6 +57,7 @@ struct StoredLeaf {
     /// The address row; `None` if it is damaged.
     stated: Option<Address>,
     class: Option<RetentionClass>,
+    is_deleted: bool,
     item: Option<Item>,
 }
 
@@ -89,6 +96,13 @@ impl<'a> Leaves<'a> {
             let start = base.cursors.records[usize::from(class.number())];
             Records { frames: frames(Sequence::Records(class), start), ahead: None, count: start.sequence }
         });
+        let mut records: Vec<Records<'a>> = records.collect();
+
+        let deleted = current.deleted;
+        let starts_in_deleted = base.cursors.reports().segment < deleted.segments;
+        if starts_in_deleted {
+            records[usize::from(retention::CLASS.number())].skip_deleted(0, deleted);
+        }
 
         Ok(Self {
             identity,
@@ -99,7 +113,10 @@ impl<'a> Leaves<'a> {
             addresses: Rows::starting_at(disk, dir, first, size, LedgerFile::Addresses),
             tree: TreeCheck::new(disk, dir, suite, &base.point, &current.point)?,
             cursors: current.cursors,
-            records: records.collect(),
+            records,
+            layout: ReportLayout::new(disk, dir, first, base.cursors.reports())?,
+            deleted,
+            starts_in_deleted,
             admissions: Admissions::new(
                 frames(Sequence::Admissions, base.cursors.admissions),
                 suite,
@@ -195,9 +212,15 @@ impl<'a> Leaves<'a> {
             return;
         }
         let records = self.records.iter().map(|records| records.frames.end());
-        let stated = self.cursors.records.iter().chain([&self.cursors.admissions]);
         let found = records.chain([self.admissions.frames.end()]);
-        if let Some(position) = found.zip(stated).position(|(found, stated)| found != *stated) {
+        let sequences = RetentionClass::ALL.into_iter().map(Sequence::Records).chain([Sequence::Admissions]);
+
+        let is_wrong = |(sequence, found): (Sequence, Cursor)| {
+            let is_misplaced = sequence == Sequence::REPORTS && !self.layout.is_at(self.cursors.reports());
+            is_misplaced || !self.cursors.ends_with(sequence, found)
+        };
+
+        if let Some(position) = sequences.zip(found).position(is_wrong) {
             let what = format!("the recorded end of segment sequence {position} does not match its frames");
             report.find(CURRENT_FILE, 0, 0, what);
         }
@@ -226,12 +249,21 @@ impl<'a> Leaves<'a> {
 
         let stated = Address::decode(index, &row);
         let class = stub.map(|stub| stub.class).or(stated.map(|address| address.class));
+        let is_deleted = class == Some(retention::CLASS) && index < self.deleted.kept_from;
+
         let item = match class {
+            Some(class) if is_deleted => {
+                report.counts.deleted += 1;
+                if self.starts_in_deleted {
+                    self.records[usize::from(class.number())].skip_deleted(1, self.deleted);
+                }
+                None
+            }
             Some(class) => self.records[usize::from(class.number())].next(report)?,
             None => None,
         };
 
-        Ok(StoredLeaf { index, stub_bytes, stub, stated, class, item })
+        Ok(StoredLeaf { index, stub_bytes, stub, stated, class, is_deleted, item })
     }
 
     /// Compares a leaf's record, admission and address with each other.
@@ -249,13 +281,31 @@ impl<'a> Leaves<'a> {
         }
 
         let slot = self.slot(found.stub.as_ref(), found.stated.as_ref(), report)?;
-        self.admissions.fill(slot, result.digest);
+        // The admission's signed root then checks the digest in the address row of a deleted report.
+        let of_deleted = found.stated.filter(|_| found.is_deleted).map(|stated| stated.record_digest);
+        self.admissions.fill(slot, result.digest.or(of_deleted));
         if let Some(stub) = &found.stub {
             self.admissions.check_signer(self.leaf_check, found.index, stub.submitter, report);
         }
 
         self.check_address(found, result.digest, slot, report);
+        self.check_layout(found, report);
         Ok(())
+    }
+
+    /// Checks that a report is in the segment, and at the offset, that the leaves before it imply.
+    fn check_layout(&mut self, found: &StoredLeaf, report: &mut Report) {
+        self.layout.enter(found.stub);
+
+        let is_passed = found.is_deleted && !self.starts_in_deleted;
+        let stated = found.stated.filter(|stated| stated.class == retention::CLASS && !is_passed);
+
+        // After damage the position is uncertain.
+        if stated.is_some_and(|stated| !self.layout.push(stated.record)) && report.is_sound() {
+            let (file, offset) = self.addresses.locate(found.index.0);
+            let what = "the report is not where the leaves before it put it";
+            report.find(file.relative(), offset, ADDRESS_LENGTH as u64, what);
+        }
     }
 
     /// The leaf's slot among the admissions. Only leaves that the ledger itself created may have none.
@@ -366,6 +416,16 @@ impl Records<'_> {
         }
     }
 
+    /// Counts deleted reports. The frames begin with the first kept segment, whose header has that count.
+    fn skip_deleted(&mut self, reports: u64, deleted: Deleted) {
+        self.count += reports;
+        self.frames.restart_at(Cursor {
+            segment: deleted.segments,
+            sequence: self.count,
+            ..Cursor::default()
+        });
+    }
+
     /// Reports any record that remains after the last leaf.
     fn finish(&mut self, report: &mut Report) -> Result<(), StorageError> {
         loop {
@@ -383,7 +443,7 @@ impl Records<'_> {
     }
 }
 
-/// The flushed length of each segment of a sequence, by number. Only checkpoint segments may start above 0.
+/// The flushed length of each segment of a sequence, by number. Checkpoints and reports may start above 0.
 pub(super) fn lengths(current: &Current, sequence: Sequence) -> BTreeMap<u32, u64> {
     let files: &BTreeMap<LedgerFile, u64> = &current.lengths;
     let first = files.keys().find_map(|file| match (file, sequence) {
@@ -392,6 +452,8 @@ pub(super) fn lengths(current: &Current, sequence: Sequence) -> BTreeMap<u32, u6
         }
         _ => None,
     });
-    let numbers = first.unwrap_or(0)..;
+    let deleted = if sequence == Sequence::REPORTS { current.deleted.segments } else { 0 };
+
+    let numbers = first.unwrap_or(deleted)..;
     numbers.map_while(|number| Some((number, *files.get(&sequence.file(number))?))).collect()
 }

@@ -2,7 +2,8 @@
 //!
 //! Records are checked against their stubs, stubs against leaf hashes, hashes against their children, and the
 //! root against the recovery point. Address rows are checked against the frames' locations, admissions
-//! against their signatures and records, and every frame against its checksum.
+//! against their signatures and records, and every frame against its checksum. Of a deleted report, all
+//! but the record is checked, and that the floor covers it.
 
 mod admissions;
 mod check;
@@ -13,6 +14,7 @@ mod leaf_check;
 mod leaves;
 mod part;
 mod report;
+mod reports;
 mod rows;
 mod tree;
 
@@ -26,3 +28,4 @@ pub use file_check::{check_file, newest_files, synced_files};
 pub use leaf_check::{CheckLeaf, LeafCheck, check_leaves};
 pub use part::Part;
 pub use report::{Counts, Report};
+pub(crate) use reports::check_deleted;

@@ -7,6 +7,8 @@ use crate::ledger::damage::Finding;
 pub struct Counts {
     /// Leaves.
     pub leaves: u64,
+    /// Those of the leaves that are deleted reports.
+    pub deleted: u64,
     /// Admissions and snapshot statements.
     pub admissions: u64,
     /// Tree nodes, including leaf hashes.

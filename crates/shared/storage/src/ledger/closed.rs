@@ -67,6 +67,7 @@ fn open_notes_only(
     let empty = Current::empty(identity).point;
     let mut repairs = Vec::new();
     let (files, notes) = open_notes(disk, dir, &mut current, &snapshots.sizes(), &mut repairs)?;
+    files.set_deleted(current.deleted);
 
     let shared = Shared::new(files, identity.ledger_id, empty, snapshots, (notes, repairs));
     let shared = Arc::new(shared);

@@ -8,6 +8,7 @@ use muniment_core::{Hash, LeafIndex, LedgerId, Stub, Tree, TreeSize};
 
 use super::address::ADDRESS_LENGTH;
 use super::cursor::Cursors;
+use super::deleted::Deleted;
 use super::dump_writer::DumpHeader;
 use super::entry_position::{EntryPosition, read_position, write_position};
 use super::file::LedgerFile;
@@ -37,7 +38,7 @@ pub struct RecoveryPoint {
     pub size: TreeSize,
     /// Root at that size.
     pub root: Hash,
-    /// Bytes of the record segments: the same on every node.
+    /// Bytes of the record segments that this node has.
     pub record_bytes: u64,
     /// The newest state dump. Replay starts after it.
     pub dump: Option<StateDumpRef>,
@@ -53,6 +54,8 @@ pub(crate) struct Current {
     pub(crate) cursors: Cursors,
     /// The length of every file at the recovery point.
     pub(crate) lengths: BTreeMap<LedgerFile, u64>,
+    /// The segments that `lengths` omits.
+    pub(crate) deleted: Deleted,
 }
 
 impl Current {
@@ -68,7 +71,7 @@ impl Current {
         };
         let ledger_id = identity.ledger_id;
         let cursors = Cursors::default();
-        Self { ledger_id, point, cursors, lengths: BTreeMap::new() }
+        Self { ledger_id, point, cursors, lengths: BTreeMap::new(), deleted: Deleted::default() }
     }
 
     /// The header of a state dump at this point.
@@ -84,11 +87,20 @@ impl Current {
         self
     }
 
+    /// Omits deleted segments, unless it omits more already.
+    pub(crate) fn drop_reports(&mut self, deleted: Deleted) {
+        if deleted.segments > self.deleted.segments {
+            self.deleted = deleted;
+            self.lengths.retain(|file, _| !deleted.contains(*file));
+            self.point.record_bytes = record_bytes(&self.lengths);
+        }
+    }
+
     /// Whether it lists exactly the common files that its size and cursors imply, and a dump of that size.
     pub(crate) fn is_whole_snapshot(&self) -> bool {
         let RecoveryPoint { size, position, dump, .. } = &self.point;
         dump.is_some_and(|dump| (dump.size, Some(dump.position)) == (*size, *position))
-            && lengths::are_implied(&self.lengths, *size, &self.cursors)
+            && lengths::are_implied(&self.lengths, *size, &self.cursors, self.deleted)
     }
 
     /// If the stub or address files' total length does not match the tree size, returns it and the row width.
@@ -151,6 +163,7 @@ impl Current {
 
         self.cursors.write(&mut bytes);
         lengths::write(&mut bytes, &self.lengths);
+        self.deleted.write(&mut bytes);
 
         bytes.extend_from_slice(blake3::hash(&bytes).as_bytes());
         bytes
@@ -200,7 +213,12 @@ impl Current {
 
         let cursors = Cursors::read(&mut reader)?;
         let Some(lengths) = lengths::read(&mut reader)? else { return Ok(None) };
+        let Some(deleted) = Deleted::read(&mut reader)? else { return Ok(None) };
         reader.end()?;
+
+        if deleted.kept_from.0 > size.0 || deleted.segments > cursors.reports().segment {
+            return Ok(None);
+        }
 
         // With this bound, no sum of lengths overflows.
         let claimed = lengths.values().copied().chain(dump.map(|dump| dump.bytes));
@@ -211,7 +229,7 @@ impl Current {
         let position = has_position.then_some(position);
         let record_bytes = record_bytes(&lengths);
         let point = RecoveryPoint { position, membership, size, root, record_bytes, dump, leaf };
-        Ok(Some(Self { ledger_id, point, cursors, lengths }))
+        Ok(Some(Self { ledger_id, point, cursors, lengths, deleted }))
     }
 }
 

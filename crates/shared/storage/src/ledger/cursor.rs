@@ -1,7 +1,7 @@
 //! Where the next frame of each segment sequence goes.
 
-use muniment_core::RetentionClass;
 use muniment_core::reader::{Reader, ShapeError};
+use muniment_core::{RetentionClass, retention};
 
 use super::extents::Extents;
 use super::file::LedgerFile;
@@ -10,7 +10,8 @@ use crate::frame::{Chain, FrameKind};
 use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER, SegmentHeader, SegmentKind};
 
 /// The end of one segment sequence. Ledger segments are never recycled, and the first frame that passes 64
-/// MiB closes them. A frame's position thus depends only on the frames, so equal ledgers have equal files.
+/// MiB closes them. Those of reports are [also closed by time](super::closes_reports). A frame's position thus
+/// depends only on the leaves, so equal ledgers have equal files.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Cursor {
     pub(crate) segment: u32,
@@ -40,6 +41,9 @@ pub(crate) enum Sequence {
 }
 
 impl Sequence {
+    /// The records that can expire.
+    pub(crate) const REPORTS: Self = Self::Records(retention::CLASS);
+
     pub(crate) const fn file(self, segment: u32) -> LedgerFile {
         match self {
             Self::Records(class) => LedgerFile::Records(class, segment),
@@ -88,10 +92,18 @@ impl Cursor {
         (self.previous, self.sequence) = (chain.previous, chain.sequence);
         self.offset += written;
         if u64::from(self.offset) >= SEGMENT_BYTES {
-            (self.segment, self.offset, self.previous) = (segment + 1, 0, 0);
+            *self = self.closed();
         }
 
         FrameLocation { segment, offset, length, seed }
+    }
+
+    /// The cursor after its segment is closed. A segment that is not started stays open.
+    pub(crate) const fn closed(self) -> Self {
+        if self.offset == 0 {
+            return self;
+        }
+        Self { segment: self.segment.saturating_add(1), offset: 0, previous: 0, sequence: self.sequence }
     }
 
     /// The chain before the next frame.
@@ -129,6 +141,16 @@ impl Cursors {
 
     pub(crate) fn records(&mut self, class: RetentionClass) -> &mut Cursor {
         &mut self.records[usize::from(class.number())]
+    }
+
+    pub(crate) fn reports(&self) -> Cursor {
+        self.records[usize::from(retention::CLASS.number())]
+    }
+
+    /// Whether a sequence ends where its frames do. Only the stubs say whether a segment of reports is closed.
+    pub(crate) fn ends_with(&self, sequence: Sequence, frames_end: Cursor) -> bool {
+        let is_closed_early = sequence == Sequence::REPORTS && self.reports() == frames_end.closed();
+        self.of(sequence) == Some(frames_end) || is_closed_early
     }
 
     /// The end of a sequence; `None` for checkpoints, which have a writer of their own.

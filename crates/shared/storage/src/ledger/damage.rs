@@ -91,6 +91,12 @@ impl Finding {
         LedgerFile::parse(&self.file).is_some_and(LedgerFile::is_common)
     }
 
+    /// Whether the file is one of the first `segments` segments of reports.
+    #[must_use]
+    pub fn is_in_reports_below(&self, segments: u32) -> bool {
+        LedgerFile::parse(&self.file).is_some_and(|file| file.is_report_segment_below(segments))
+    }
+
     /// Converts an error from reading `ledger_dir` to a finding of one byte, since the extent is not known
     /// yet. `None` if the error does not indicate damage.
     #[must_use]
@@ -100,7 +106,10 @@ impl Finding {
             StorageError::Io { path, error: io_error, .. } if error.is_damage() => {
                 (path, 0, io_error.to_string())
             }
-            StorageError::Io { .. } | StorageError::Full { .. } | StorageError::Refused { .. } => {
+            StorageError::Io { .. }
+            | StorageError::Full { .. }
+            | StorageError::Pruned { .. }
+            | StorageError::Refused { .. } => {
                 return None;
             }
         };

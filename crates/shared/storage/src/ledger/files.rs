@@ -7,6 +7,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::damage::{Damage, Finding};
+use super::deleted::Deleted;
 use super::file::{LedgerFile, directories};
 use crate::disk::{Disk, FileHandle};
 use crate::error::{At, Health, StorageError};
@@ -22,6 +23,7 @@ pub(crate) struct Files {
     pub(crate) health: Health,
     /// The ranges that must not be read until they are repaired.
     pub(crate) damage: Damage,
+    deleted: Mutex<Deleted>,
     handles: Mutex<HashMap<LedgerFile, FileHandle>>,
     dirty: Mutex<Dirty>,
     /// Held while dirty files are flushed, so that a second caller does not treat them as clean too early.
@@ -41,10 +43,19 @@ impl Files {
             dir: dir.to_owned(),
             health: Health::default(),
             damage: Damage::default(),
+            deleted: Mutex::default(),
             handles: Mutex::default(),
             dirty: Mutex::default(),
             syncing: Mutex::default(),
         }
+    }
+
+    pub(crate) fn deleted(&self) -> Deleted {
+        *self.deleted.lock()
+    }
+
+    pub(crate) fn set_deleted(&self, deleted: Deleted) {
+        *self.deleted.lock() = deleted;
     }
 
     pub(crate) fn path(&self, file: LedgerFile) -> PathBuf {
@@ -143,7 +154,11 @@ impl Files {
         if handles.len() >= HANDLES_MAX {
             handles.clear();
         }
-        handles.insert(file, Arc::clone(handle));
+
+        // A reader may open a file just before its deletion. A cached handle would keep it on the disk.
+        if !self.deleted().contains(file) {
+            handles.insert(file, Arc::clone(handle));
+        }
     }
 }
 

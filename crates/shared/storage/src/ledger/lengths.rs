@@ -3,17 +3,19 @@
 //! A name and a length per file would take megabytes at 10^9 leaves, be written at each recovery point, and
 //! eventually exceed the size limit of peer messages. So only the last file of each sequence is listed, with
 //! the count of closed files before it. A closed file of rows has a fixed length. A closed segment ends with
-//! the frame that passed 64 MiB, so its length is stored, in four bytes, for a start to detect truncation.
+//! the frame that passed 64 MiB, or earlier if it has reports. So its length is stored, in four bytes, for a
+//! start to detect truncation.
 
 use std::collections::BTreeMap;
 
 use muniment_core::reader::{Reader, ShapeError};
-use muniment_core::{Hash, RetentionClass, Stub, TreeSize};
+use muniment_core::{Hash, RetentionClass, Stub, TreeSize, retention};
 
 use super::address::ADDRESS_LENGTH;
 use super::cursor::{Cursors, Sequence};
+use super::deleted::Deleted;
 use super::file::{LedgerFile, ROWS_PER_FILE};
-use crate::segment::SEGMENT_BYTES;
+use crate::segment::{SEGMENT_BYTES, SEGMENT_HEADER};
 
 /// The most closed files of rows that a decoder accepts: those of 2^38 leaves. Claiming more costs the sender
 /// no bytes, but costs the reader memory.
@@ -49,8 +51,20 @@ fn full_bytes(file: LedgerFile) -> Option<u64> {
     Some(ROWS_PER_FILE * width as u64)
 }
 
+fn can_be_closed(file: LedgerFile, length: u64) -> bool {
+    match file {
+        LedgerFile::Records(retention::CLASS, _) => length > SEGMENT_HEADER as u64,
+        _ => full_bytes(file).map_or(length >= SEGMENT_BYTES, |full| length == full),
+    }
+}
+
 /// Whether `lengths` has exactly the common files of a ledger with this size and these ends of its segments.
-pub(super) fn are_implied(lengths: &BTreeMap<LedgerFile, u64>, size: TreeSize, cursors: &Cursors) -> bool {
+pub(super) fn are_implied(
+    lengths: &BTreeMap<LedgerFile, u64>,
+    size: TreeSize,
+    cursors: &Cursors,
+    deleted: Deleted,
+) -> bool {
     let rows = |file: &dyn Fn(u32) -> LedgerFile, count: u64, width: usize| {
         Some((file(u32::try_from(count / ROWS_PER_FILE).ok()?), count % ROWS_PER_FILE * width as u64))
     };
@@ -68,10 +82,10 @@ pub(super) fn are_implied(lengths: &BTreeMap<LedgerFile, u64>, size: TreeSize, c
     let mut left = lengths.clone();
     let mut remove_sequence = |(open, bytes): (LedgerFile, u64)| {
         left.remove(&open) == (bytes > 0).then_some(bytes)
-            && (1..).map_while(|back| open.before(back)).all(|closed| {
-                let (found, full) = (left.remove(&closed), full_bytes(closed));
-                if full.is_some() { found == full } else { found >= Some(SEGMENT_BYTES) }
-            })
+            && (1..)
+                .map_while(|back| open.before(back))
+                .take_while(|closed| !deleted.contains(*closed))
+                .all(|closed| left.remove(&closed).is_some_and(|length| can_be_closed(closed, length)))
     };
 
     leaves.into_iter().chain(tree).chain(segments).all(|end| end.is_some_and(&mut remove_sequence))
@@ -154,15 +168,22 @@ mod tests {
             lengths.insert(LedgerFile::Tree(0, number), rows * 32);
         }
         lengths.extend((1..=21).map(|level| (LedgerFile::Tree(level, 0), (size >> level) * 32)));
-        assert!(are_implied(&lengths, TreeSize(size), &cursors));
-        assert!(!are_implied(&lengths, TreeSize(u64::MAX), &cursors));
+        assert!(are_implied(&lengths, TreeSize(size), &cursors, Deleted::default()));
+        assert!(!are_implied(&lengths, TreeSize(u64::MAX), &cursors, Deleted::default()));
         let others = [LedgerFile::Tree(1, 1), LedgerFile::Tree(22, 0), LedgerFile::Admissions(3)];
         for (file, bytes) in lengths.keys().chain(&others).flat_map(|file| [(*file, 0), (*file, 8)]) {
             let mut changed = lengths.clone();
             changed.insert(file, bytes);
-            assert!(!are_implied(&changed, TreeSize(size), &cursors), "{file} of {bytes} bytes");
+            assert!(
+                !are_implied(&changed, TreeSize(size), &cursors, Deleted::default()),
+                "{file} of {bytes} bytes"
+            );
             changed.remove(&file);
-            assert_eq!(are_implied(&changed, TreeSize(size), &cursors), others.contains(&file), "{file}");
+            assert_eq!(
+                are_implied(&changed, TreeSize(size), &cursors, Deleted::default()),
+                others.contains(&file),
+                "{file}"
+            );
         }
     }
 

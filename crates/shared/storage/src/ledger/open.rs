@@ -79,6 +79,7 @@ pub fn open_from(
 
     let snapshots = Snapshots::load(&*disk, dir)?;
     let (files, notes) = open_notes(&disk, dir, &mut current, &snapshots.sizes(), &mut repairs)?;
+    files.set_deleted(current.deleted);
     truncate_files(&*disk, dir, &current)?;
 
     let state = match partial {
@@ -120,6 +121,7 @@ pub fn open_from(
         replay_size,
         replay_root,
         extents: Extents::default(),
+        last_stub: None,
         unsynced: 0,
         scratch: Vec::new(),
     };

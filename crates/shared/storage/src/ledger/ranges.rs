@@ -52,6 +52,33 @@ impl View {
         leaves: Range<LeafIndex>,
         mut visit: impl FnMut(Blind, &[u8]),
     ) -> Result<(), StorageError> {
+        self.try_each_record(leaves, |leaf, body| {
+            let (blind, record) = body.ok_or(StorageError::Pruned { leaf })?;
+            visit(blind, record);
+            Ok(())
+        })
+    }
+
+    /// As [`View::each_record`], but visits a deleted report with `None`.
+    ///
+    /// # Errors
+    /// As [`View::stub`], for the first leaf that fails.
+    pub fn each_record_or_deleted(
+        &self,
+        leaves: Range<LeafIndex>,
+        mut visit: impl FnMut(Option<(Blind, &[u8])>),
+    ) -> Result<(), StorageError> {
+        self.try_each_record(leaves, |_, body| {
+            visit(body);
+            Ok(())
+        })
+    }
+
+    fn try_each_record(
+        &self,
+        leaves: Range<LeafIndex>,
+        mut visit: impl FnMut(LeafIndex, Option<(Blind, &[u8])>) -> Result<(), StorageError>,
+    ) -> Result<(), StorageError> {
         let end = |address: &Address| u64::from(address.record.offset) + address.frame_length() as u64;
         let follows = |one: &Address, next: &Address| {
             one.records_file() == next.records_file() && end(one) == u64::from(next.record.offset)
@@ -60,15 +87,18 @@ impl View {
         let mut read = || {
             let addresses = self.addresses(leaves.start.0..leaves.end.0)?;
             let mut bytes = Vec::new();
+            let mut leaf = leaves.start;
+
             for run in addresses.chunk_by(follows).flat_map(|run| run.chunks(FRAMES_PER_READ)) {
                 bytes.resize(run.iter().map(Address::frame_length).sum(), 0);
-                self.shared.files.read(run[0].records_file(), run[0].record.offset.into(), &mut bytes)?;
+                let is_kept = self.read_frames(&run[0], &mut bytes)?;
 
                 let mut rest = &bytes[..];
                 for address in run {
                     let (frame, later) = rest.split_at(address.frame_length());
-                    let (blind, record) = self.record_in(address, frame)?;
-                    visit(blind, record);
+                    visit(leaf, is_kept.then(|| self.record_in(address, frame)).transpose()?)?;
+
+                    leaf.0 += 1;
                     rest = later;
                 }
             }

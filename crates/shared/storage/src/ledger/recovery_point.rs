@@ -77,6 +77,7 @@ impl RecoveryPointJob {
         let Self { shared, point: mut current, dump, partial_dump, is_snapshot } = self;
         let files = &shared.files;
         let header = current.dump_header();
+        current.drop_reports(files.deleted());
 
         // Take the lengths before the flush, so that all bytes that they cover become durable.
         let Thinned { lengths, dropped } =

@@ -74,6 +74,15 @@ impl FrameStart {
         Self { segment: self.segment.saturating_add(1), ..Self::first(self.class) }
     }
 
+    /// The next frame, if the segment is [closed by time](super::closes_reports) before it.
+    #[must_use]
+    pub const fn in_next_period(self) -> Self {
+        if self.offset == SEGMENT_HEADER as u64 {
+            return self;
+        }
+        Self { segment: self.segment.saturating_add(1), ..Self::first(self.class) }
+    }
+
     const fn file(self) -> LedgerFile {
         match self.class {
             Some(class) => LedgerFile::Records(class, self.segment),

@@ -9,7 +9,7 @@ use super::address::Address;
 use super::cursor::Sequence;
 use super::extents::Extents;
 use super::file::LedgerFile;
-use super::writer::{Writer, length};
+use super::writer::{Writer, enter_leaf, length};
 use crate::error::StorageError;
 use crate::frame::FrameKind;
 
@@ -59,6 +59,10 @@ impl Writer {
 
         for (index, leaf) in (first..).zip(leaves) {
             let SalvagedLeaf { class, position, record_digest, .. } = *leaf;
+            if let Some(stub) = &leaf.stub {
+                enter_leaf(&mut self.cursors, &mut self.last_stub, stub);
+            }
+
             let cursor = self.cursors.records(class);
             let fill = |out: &mut Vec<u8>| out.extend(&leaf.payload);
             let bytes = length(leaf.payload.len());

@@ -76,6 +76,8 @@ impl SnapshotWriter {
         let _guard = shared.lock_snapshots()?;
         self.job.point.point.dump = Some(self.dump.finish()?);
         let files = &shared.files;
+        self.job.point.drop_reports(files.deleted());
+
         let point = &self.job.point;
         point
             .store_as(&*files.disk, &files.dir.join(DERIVING_FILE))
@@ -113,7 +115,7 @@ impl Shared {
     }
 
     /// Excludes recovery points, which remove dumps and replace `CURRENT`.
-    fn lock_snapshots(&self) -> Result<MutexGuard<'_, Option<Current>>, StorageError> {
+    pub(super) fn lock_snapshots(&self) -> Result<MutexGuard<'_, Option<Current>>, StorageError> {
         let guard = self.written.lock();
         self.check_not_abandoned()?;
         self.files.health.check().map(|()| guard)

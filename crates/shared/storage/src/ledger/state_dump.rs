@@ -65,6 +65,11 @@ pub(crate) fn log_index_of(name: &str) -> Option<LogIndex> {
     u64::from_str_radix(log_index, 16).ok().map(LogIndex)
 }
 
+pub(super) fn size_of_name(name: &str) -> Option<TreeSize> {
+    let (size, _) = name.split_once('-')?;
+    u64::from_str_radix(size, 16).ok().map(TreeSize)
+}
+
 pub(crate) fn directory(ledger_dir: &Path) -> PathBuf {
     ledger_dir.join("world")
 }

@@ -115,14 +115,27 @@ impl View {
     /// A leaf's blind and record bytes; the frame's checksum is verified.
     ///
     /// # Errors
-    /// As [`View::stub`].
+    /// As [`View::stub`], or [`StorageError::Pruned`] if it is deleted.
     pub fn record(&self, leaf: LeafIndex) -> Result<(Blind, Vec<u8>), StorageError> {
-        self.shared.files.track_damage(self.address(leaf).and_then(|address| self.record_at(&address)))
+        self.shared.files.track_damage(self.address(leaf).and_then(|address| self.record_at(leaf, &address)))
     }
 
-    fn record_at(&self, address: &Address) -> Result<(Blind, Vec<u8>), StorageError> {
+    /// Reads the bytes from a record's frame on. Returns false if its segment is deleted.
+    pub(super) fn read_frames(&self, first: &Address, bytes: &mut [u8]) -> Result<bool, StorageError> {
+        let files = &self.shared.files;
+        let file = first.records_file();
+        let read = files.read(file, first.record.offset.into(), bytes);
+
+        // Ask after the read, which a deletion may have overtaken.
+        if files.deleted().contains(file) { Ok(false) } else { read.map(|()| true) }
+    }
+
+    fn record_at(&self, leaf: LeafIndex, address: &Address) -> Result<(Blind, Vec<u8>), StorageError> {
         let mut frame = vec![0; address.frame_length()];
-        self.shared.files.read(address.records_file(), u64::from(address.record.offset), &mut frame)?;
+        if !self.read_frames(address, &mut frame)? {
+            return Err(StorageError::Pruned { leaf });
+        }
+
         let (blind, record) = self.record_in(address, &frame)?;
         Ok((blind, record.to_vec()))
     }
@@ -130,7 +143,7 @@ impl View {
     /// A leaf's stub and decoded record. The record is checked against the stub, and the stub against its leaf hash.
     ///
     /// # Errors
-    /// As [`View::stub`]. A missing or unreadable file is [`StorageError::Corrupt`] too, so that a start repairs it.
+    /// As [`View::record`]. A missing or unreadable file is [`StorageError::Corrupt`] too, so that a start repairs it.
     pub fn checked_leaf(&self, index: LeafIndex) -> Result<CheckedLeaf, StorageError> {
         let files = &self.shared.files;
 
@@ -145,7 +158,7 @@ impl View {
     fn read_and_check(&self, index: LeafIndex) -> Result<CheckedLeaf, StorageError> {
         let stub = self.checked_stub(index)?;
         let address = self.address(index)?;
-        let (blind, record) = self.record_at(&address)?;
+        let (blind, record) = self.record_at(index, &address)?;
 
         let leaf = LeafProof { index, stub, content: Content::Open { blind, record }, path: Vec::new() };
         leaf.check(self.suite, &self.shared.ledger_id).map_err(|error| {
@@ -223,7 +236,9 @@ impl View {
 
     /// Records a check's findings. From now on, reads of these ranges return [`StorageError::Corrupt`].
     pub fn add_damage(&self, findings: impl IntoIterator<Item = Finding>) {
-        findings.into_iter().for_each(|finding| self.shared.files.damage.add(finding));
+        let files = &self.shared.files;
+        let kept = findings.into_iter().filter(|found| !found.is_in_reports_below(files.deleted().segments));
+        kept.for_each(|finding| files.damage.add(finding));
     }
 
     /// Checks that a range of a file has no known damage, before it is sent to a peer.

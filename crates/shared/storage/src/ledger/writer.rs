@@ -5,11 +5,12 @@ use std::sync::Arc;
 
 use muniment_core::leaf::CheckedLeaf;
 use muniment_core::tree::Frontier;
-use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub, Suite, Tree, TreeSize};
+use muniment_core::{Blind, Hash, LeafIndex, RetentionClass, Stub, Suite, Tree, TreeSize, retention};
 
 use super::address::Address;
 use super::current::{Current, RecoveryPoint, record_bytes};
 use super::cursor::{Cursors, Sequence};
+use super::deleted::{Deleted, closes_reports, has_periods};
 use super::extents::{Extent, Extents};
 use super::file::LedgerFile;
 use super::recovery_point::{BackgroundSync, RecoveryPointJob, RecoveryPointMeta};
@@ -79,6 +80,8 @@ pub struct Writer {
     pub(super) replay_size: TreeSize,
     pub(super) replay_root: Hash,
     pub(super) extents: Extents,
+    /// The stub of the last leaf, once one was appended or read.
+    pub(super) last_stub: Option<Stub>,
     /// Bytes written since the last background flush was returned.
     pub(super) unsynced: u64,
     pub(super) record_bytes: u64,
@@ -92,9 +95,12 @@ impl Writer {
     /// # Errors
     /// [`StorageError::Refused`] if the batch is inconsistent; nothing is written then.
     /// [`StorageError::Corrupt`] if the files hold different bytes here, or a disk error; both are permanent.
+    /// The first call may read the last stub. If that fails, nothing is written.
     pub fn append(&mut self, batch: &AppendBatch<'_>) -> Result<Appended, StorageError> {
         self.shared.files.health.check()?;
         validate_batch(batch)?;
+        self.read_last_stub(batch)?;
+
         self.gather(batch);
         let extents = std::mem::take(&mut self.extents);
         let result = extents.list.iter().try_for_each(|extent| self.write(extent));
@@ -128,8 +134,19 @@ impl Writer {
     /// # Errors
     /// As [`View::checked_leaf`].
     pub fn checked_leaf(&self, leaf: LeafIndex) -> Result<CheckedLeaf, StorageError> {
-        let view = View { shared: Arc::clone(&self.shared), suite: self.suite, appended: Some(self.size()) };
-        view.checked_leaf(leaf)
+        self.view().checked_leaf(leaf)
+    }
+
+    /// Reads a stub that was appended, even if it is not published.
+    ///
+    /// # Errors
+    /// As [`View::stub`].
+    pub fn stub(&self, leaf: LeafIndex) -> Result<[u8; Stub::LENGTH], StorageError> {
+        self.view().stub(leaf)
+    }
+
+    fn view(&self) -> View {
+        View { shared: Arc::clone(&self.shared), suite: self.suite, appended: Some(self.size()) }
     }
 
     /// Whether appends are still compared with what the files hold.
@@ -171,7 +188,10 @@ impl Writer {
             dump: None,
             leaf: None,
         };
-        let point = Current { ledger_id: self.shared.ledger_id, point, cursors: self.cursors, lengths };
+        // The job omits what is deleted by the time that it runs.
+        let deleted = Deleted::default();
+        let point =
+            Current { ledger_id: self.shared.ledger_id, point, cursors: self.cursors, lengths, deleted };
 
         Ok(RecoveryPointJob {
             shared: Arc::clone(&self.shared),
@@ -182,15 +202,31 @@ impl Writer {
         })
     }
 
-    /// Bytes of all record segments so far: the same on every node.
+    /// Bytes of the record segments that existed at opening, and of all records since. Nodes delete different
+    /// amounts, so only its growth is the same on all.
     #[must_use]
     pub const fn record_bytes(&self) -> u64 {
         self.record_bytes
     }
 
+    /// Reads the last stub if it is not known, and decides whether this batch closes a segment of reports.
+    fn read_last_stub(&mut self, batch: &AppendBatch<'_>) -> Result<(), StorageError> {
+        if self.last_stub.is_some() || self.cursors.reports().offset == 0 {
+            return Ok(());
+        }
+
+        let first = batch.leaves.first().and_then(|leaf| Stub::decode(&leaf.stub).ok());
+        if let Some(last) = self.size().0.checked_sub(1)
+            && first.is_some_and(|first| has_periods(&first))
+        {
+            self.last_stub = Stub::decode(&self.stub(LeafIndex(last))?).ok();
+        }
+        Ok(())
+    }
+
     /// Buffers the batch's bytes for each file, and advances the cursors and the frontier.
     fn gather(&mut self, batch: &AppendBatch<'_>) {
-        let Self { extents, cursors, frontier, suite, .. } = self;
+        let Self { extents, cursors, frontier, suite, last_stub, .. } = self;
         let positions: Vec<(u32, u32)> = batch
             .admissions
             .iter()
@@ -210,6 +246,8 @@ impl Writer {
             .leaves
             .iter()
             .map(|leaf| {
+                enter_leaf(cursors, last_stub, &leaf.stub);
+
                 let bytes = length(leaf.blind.0.len() + leaf.record.len());
                 let sequence = Sequence::Records(leaf.class);
                 let cursor = cursors.records(leaf.class);
@@ -239,6 +277,11 @@ impl Writer {
     /// Writes an extent; the part of it that the files already hold is compared.
     pub(super) fn write(&mut self, extent: &Extent) -> Result<(), StorageError> {
         let Extent { file, offset, bytes } = extent;
+        // A replay must not bring deleted reports back.
+        if self.shared.files.deleted().contains(*file) {
+            return Ok(());
+        }
+
         let replay_length = self.replay_lengths.get(file).copied().unwrap_or(0);
         let known =
             usize::try_from(replay_length.saturating_sub(*offset)).unwrap_or(usize::MAX).min(bytes.len());
@@ -296,6 +339,14 @@ impl Writer {
         }
         self.unsynced = 0;
         Some(BackgroundSync { shared: Arc::clone(&self.shared) })
+    }
+}
+
+/// Closes the segment of reports if the next leaf begins a new period.
+pub(super) fn enter_leaf(cursors: &mut Cursors, last_stub: &mut Option<Stub>, next: &[u8; Stub::LENGTH]) {
+    let Ok(next) = Stub::decode(next) else { return };
+    if last_stub.replace(next).is_some_and(|previous| closes_reports(&previous, &next)) {
+        *cursors.records(retention::CLASS) = cursors.reports().closed();
     }
 }
 

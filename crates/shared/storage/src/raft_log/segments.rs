@@ -35,6 +35,8 @@ pub(super) struct Segments {
     /// Files ready to be written to.
     spares: Vec<PathBuf>,
     next_spare: u64,
+    /// Segments of earlier generations are removed instead of recycled.
+    recycled_from: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,7 +69,7 @@ impl Segments {
     pub(super) fn new(disk: Arc<dyn Disk>, dir: &Path, options: Options, spares: &[u64]) -> Self {
         let next_spare = spares.iter().max().map_or(0, |last| last + 1);
         let spares = spares.iter().map(|number| Name::Spare(*number).path(dir)).collect();
-        Self { disk, dir: dir.to_owned(), options, spares, next_spare }
+        Self { disk, dir: dir.to_owned(), options, spares, next_spare, recycled_from: 0 }
     }
 
     /// Turns a spare into the segment of `generation`. `start` is its header and first group.
@@ -129,8 +131,8 @@ impl Segments {
     /// are short; otherwise it is removed. The directory is flushed each time, so a crash undoes only the
     /// last retirement and leaves no gap.
     pub(super) fn retire(&mut self, segment: Segment) -> Result<(), StorageError> {
-        let Segment { path, file, .. } = segment;
-        let free = is_last_holder(&file);
+        let Segment { path, file, generation } = segment;
+        let free = is_last_holder(&file) && generation >= self.recycled_from;
         if free && self.spares.len() < self.options.spare_segments {
             let spare = self.next_spare_path();
             self.disk.rename(&path, &spare).at("recycle", &path)?;
@@ -139,6 +141,15 @@ impl Segments {
             self.disk.remove_file(&path).at("remove", &path)?;
         }
         self.disk.sync_dir(&self.dir).at("flush directory", &self.dir)
+    }
+
+    /// Ensures that no file of a generation before this one is used again. Spares still have their old entries.
+    pub(super) fn stop_recycling_before(&mut self, generation: u64) -> Result<(), StorageError> {
+        self.recycled_from = generation;
+        for spare in std::mem::take(&mut self.spares) {
+            self.disk.remove_file(&spare).at("remove", &spare)?;
+        }
+        Ok(())
     }
 
     fn next_spare_path(&mut self) -> PathBuf {

@@ -68,6 +68,17 @@ impl LogWriter {
         result.and_then(|()| self.retire_unneeded()).map_err(|error| self.health.fail(error))
     }
 
+    /// Continues in a new file. Once the entries so far are purged, no file of the log has their bytes, unless
+    /// it is reopened first. Otherwise they would stay in the active segment, or in a recycled one.
+    ///
+    /// # Errors
+    /// As [`Self::sync`].
+    pub fn begin_clean_segment(&mut self) -> Result<(), StorageError> {
+        self.health.check()?;
+        let discarded = self.segments.stop_recycling_before(self.active.generation + 1);
+        discarded.and_then(|()| self.roll()).map_err(|error| self.health.fail(error))
+    }
+
     /// Flushes everything, including the empty group that proves the last group durable.
     ///
     /// # Errors
