@@ -28,7 +28,8 @@ pub(crate) enum Command {
     /// Back up the ledger from the bureau's running member. Only what DIR lacks is copied.
     ///
     /// Use the configuration that `setup issue --backup` writes, or the member's. The backup has all records,
-    /// and no keys. If the command is interrupted, the previous backup in DIR stays valid.
+    /// and no keys. If the command is interrupted, the previous backup in DIR stays valid. Expired reports
+    /// that the member has deleted are removed from DIR.
     #[command(
         after_help = "Example:\n  munimentd backup create /backups/hefei --config hefei/munimentd.toml"
     )]
@@ -102,6 +103,7 @@ pub(crate) fn run(command: &Command, output: Output) -> anyhow::Result<ExitCode>
 #[derive(Serialize)]
 struct CreateOutput {
     leaves: u64,
+    kept_from: u64,
     copied_bytes: u64,
     bytes: u64,
 }
@@ -117,12 +119,25 @@ fn create(dir: &Path, given: &ConfigArguments) -> anyhow::Result<Outcome> {
     let leaves = backup.checkpoint().body.size;
 
     let text = format!(
-        "backed up {leaves} leaves to {}: copied {} of {}",
+        "backed up {leaves} leaves to {}: copied {} of {}{}",
         dir.display(),
         size(copied),
-        size(backup.bytes())
+        size(backup.bytes()),
+        deletion_clause(&backup)
     );
-    Ok(Outcome::new(text, CreateOutput { leaves: leaves.0, copied_bytes: copied, bytes: backup.bytes() }))
+    let kept_from = backup.kept_from().0;
+    Ok(Outcome::new(
+        text,
+        CreateOutput { leaves: leaves.0, kept_from, copied_bytes: copied, bytes: backup.bytes() },
+    ))
+}
+
+/// The end of a sentence about a backup that omits reports.
+fn deletion_clause(backup: &Backup) -> String {
+    match backup.kept_from().0 {
+        0 => String::new(),
+        leaf => format!("; the reports below leaf {leaf} have expired and are deleted"),
+    }
 }
 
 fn read_trust(file: &Path) -> anyhow::Result<TrustFile> {
@@ -166,6 +181,10 @@ struct VerifyOutput<'a> {
     origin: Option<&'a str>,
     ledger_id: Option<String>,
     leaves: Option<u64>,
+    /// The reports below this leaf are deleted.
+    kept_from: Option<u64>,
+    /// Those of the checked leaves that are deleted.
+    deleted_reports: u64,
     root: Option<String>,
     created_at_ms: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -202,6 +221,8 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
             origin: body.map(|body| body.origin.as_str()),
             ledger_id: ledger_id.map(|id| id.to_string()),
             leaves: body.map(|body| body.size.0),
+            kept_from: backup.as_ref().map(|backup| backup.kept_from().0),
+            deleted_reports: report.counts.deleted,
             root: body.map(|body| body.root.to_string()),
             created_at_ms: backup.as_ref().map(|backup| backup.created_at().0),
             part: part.map(|part| part.to_string()),
@@ -214,6 +235,9 @@ fn verify(arguments: &VerifyArguments, output: Output) -> anyhow::Result<ExitCod
             print_line(
                 "note: a later backup is running or was interrupted; its bytes are not part of this one",
             )?;
+        }
+        if report.counts.deleted > 0 {
+            print_line(&fsck::deletion_note(report.counts.deleted))?;
         }
 
         let share = part.map(|part| format!("part {part}, with {} of the ", report.counts.leaves));
@@ -236,7 +260,10 @@ fn summary(backup: &Backup) -> String {
         .and_then(|seconds| ASN1Time::from_timestamp(seconds).ok());
     let time = time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string());
     let (origin, id) = (&founding.origin, founding.ledger_id());
-    format!("{leaves} leaves of {origin}, ledger ID {id}, backed up {time} (this time is not signed)")
+    let deleted = deletion_clause(backup);
+    format!(
+        "{leaves} leaves of {origin}, ledger ID {id}, backed up {time} (this time is not signed){deleted}"
+    )
 }
 
 #[derive(Serialize)]
@@ -284,7 +311,7 @@ fn restore(
         .context("nothing was restored")?;
 
     let next = match replica {
-        true => "the replica fetches the rest from its member",
+        true => "the replica fetches the rest from its member, unless you give it --offline",
         false => "the member votes once all others have responded and it has caught up",
     };
     let text = format!("restored {}\nStart the node on {}: {next}.", summary(&backup), data.display());

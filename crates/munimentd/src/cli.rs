@@ -93,7 +93,8 @@ pub(crate) enum Command {
     Replica {
         #[command(flatten)]
         given: ConfigArguments,
-        /// Follow no member, and serve what the data directory has, as after `munimentd recover`.
+        /// Follow no member, and serve what the data directory has, as after `munimentd recover` or
+        /// `backup restore --replica`. Nothing is deleted.
         #[arg(long)]
         offline: bool,
     },

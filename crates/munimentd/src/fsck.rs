@@ -67,6 +67,10 @@ fn print_text(report: &Report) -> io::Result<()> {
     }
 
     let counts = &report.counts;
+    if counts.deleted > 0 {
+        writeln!(out, "{}", deletion_note(counts.deleted))?;
+    }
+
     let outcome = match report.findings.len() {
         0 => "sound".to_owned(),
         findings => format!("{findings} findings"),
@@ -76,6 +80,11 @@ fn print_text(report: &Report) -> io::Result<()> {
         "{outcome}: {} leaves, {} admissions, {} tree nodes, {} checkpoints, {} log frames",
         counts.leaves, counts.admissions, counts.nodes, counts.checkpoints, counts.log_frames
     )
+}
+
+/// The line that says how many of the checked leaves have no body any more.
+pub(crate) fn deletion_note(reports: u64) -> String {
+    format!("note: {reports} of the leaves are deleted reports; their stubs and admissions were checked")
 }
 
 #[derive(Serialize)]
@@ -96,6 +105,7 @@ struct ReportOutput<'a> {
     findings: Vec<FindingOutput<'a>>,
     notes: &'a [String],
     leaves: u64,
+    deleted_reports: u64,
     admissions: u64,
     nodes: u64,
     checkpoints: u64,
@@ -109,6 +119,7 @@ fn print_json(report: &Report) -> io::Result<()> {
         findings: report.findings.iter().map(finding_output).collect(),
         notes: &report.notes,
         leaves: counts.leaves,
+        deleted_reports: counts.deleted,
         admissions: counts.admissions,
         nodes: counts.nodes,
         checkpoints: counts.checkpoints,

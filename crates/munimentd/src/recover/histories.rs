@@ -60,6 +60,7 @@ impl History {
 
 impl Survey {
     pub(super) fn of(mut archives: Vec<Named<Archive>>, checkpoints: &[Named<Checkpoint>]) -> Self {
+        archives.sort_by_key(|(_, archive)| archive.kept_from());
         archives.sort_by_key(|(_, Archive { losses, .. })| (losses.gaps.len(), losses.not_in_state.len()));
         archives.sort_by_key(|(_, archive)| Reverse(archive.view().size));
 
@@ -145,6 +146,9 @@ impl Survey {
                     "    {} have no receipts, and may or may not have been acknowledged",
                     leaves(cosigned, size)
                 ));
+            }
+            if let kept_from @ 1.. = history.archive.kept_from().0 {
+                lines.push(format!("    its reports below leaf {kept_from} have expired and are deleted"));
             }
             if !history.archive.losses.gaps.is_empty() {
                 lines.push("    some of its leaves are DAMAGED; see below".to_owned());

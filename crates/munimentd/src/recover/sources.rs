@@ -94,7 +94,13 @@ impl Sources {
             Some(archive) => {
                 let (size, checkpoint) = (archive.view().size, archive.checkpoint.clone());
                 let cosigned = checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.body.size.0);
-                self.lines.push(format!("{name}: {size} leaves, {cosigned} of them cosigned{damage}"));
+                let deleted = match archive.kept_from().0 {
+                    0 => String::new(),
+                    leaf => format!(", with the reports from leaf {leaf} on"),
+                };
+
+                self.lines
+                    .push(format!("{name}: {size} leaves, {cosigned} of them cosigned{deleted}{damage}"));
                 self.checkpoints.extend(checkpoint.map(|checkpoint| (name.to_owned(), checkpoint)));
                 self.archives.push((name.to_owned(), archive));
             }

@@ -99,6 +99,12 @@ impl Archive {
         (size <= files.size()).then(|| root_at(self.roster.founding().suite, size, files).ok()).flatten()
     }
 
+    /// The reports below this leaf were deleted under the ledger's floor; 0 if none was. They are no loss.
+    #[must_use]
+    pub fn kept_from(&self) -> LeafIndex {
+        self.copy.machine.files.kept_from()
+    }
+
     /// A leaf's stub; `None` if it is lost.
     #[must_use]
     pub fn stub(&self, leaf: LeafIndex) -> Option<Stub> {
@@ -106,7 +112,7 @@ impl Archive {
         Stub::decode(&is_kept.then(|| self.copy.machine.files.stub(leaf))?.ok()?).ok()
     }
 
-    /// A leaf's record; `None` if it is lost.
+    /// A leaf's record; `None` if it is lost or deleted.
     #[must_use]
     pub fn record(&self, leaf: LeafIndex) -> Option<Vec<u8>> {
         let is_kept = self.losses.of(leaf.0) < Some(LostPart::Record);

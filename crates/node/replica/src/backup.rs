@@ -12,7 +12,7 @@ use futures::executor::block_on;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::reader::Reader;
 use muniment_core::roster::Roster;
-use muniment_core::{Suite, TreeSize, UnixMillis};
+use muniment_core::{LeafIndex, Suite, TreeSize, UnixMillis};
 use muniment_raft::standalone::{Certified, Request};
 use muniment_raft::{Environment as _, Feed, SystemEnvironment};
 use muniment_state_machine::{Keep, Ledger};
@@ -95,6 +95,12 @@ impl Backup {
     #[must_use]
     pub const fn roster(&self) -> &Roster {
         &self.snapshot.roster
+    }
+
+    /// The reports below this leaf are deleted; 0 if none is.
+    #[must_use]
+    pub const fn kept_from(&self) -> LeafIndex {
+        self.manifest().kept_from()
     }
 
     /// The total length of its evidence files and its state dump.
@@ -195,6 +201,7 @@ impl Backup {
     }
 
     /// Backs up all that is committed, copying only what `dir` lacks. Returns the backup and the bytes added.
+    /// Reports that the member has deleted are removed last, if the snapshot's floor covers them.
     ///
     /// # Errors
     /// [`CopyError`]. An earlier backup in `dir` stays valid.
@@ -335,6 +342,8 @@ fn extend(
     const REMEDY: &str = "use the member's release. If `munimentd backup verify` then finds the earlier backup damaged, name a new \
          directory";
 
+    base.map_or(Ok(()), |base| check_nothing_is_cut(base, &snapshot.offer.manifest))?;
+
     let missing = files.prepare(base, &snapshot.offer.manifest)?;
     let bytes = missing.iter().map(|file| file.bytes - held_bytes(base, &file.name)).sum();
     progress.begin(snapshot.offer.manifest.size(), bytes);
@@ -358,6 +367,24 @@ fn extend(
 
     files.trim(base)?;
     Err(CopyError::Invalid(format!("the copy is damaged, or needs a newer release: {finding}; {REMEDY}")))
+}
+
+/// Refuses a manifest that shortens an evidence file. Only the new bytes are read, so no later check would notice,
+/// and [`commit`] would cut the file. The check of the files decides whether a segment may be omitted.
+fn check_nothing_is_cut(base: &Manifest, manifest: &Manifest) -> Result<(), CopyError> {
+    let dump = base.dump_name();
+    for held in base.files().iter().filter(|file| Some(&file.name) != dump.as_ref()) {
+        let offered = held_bytes(Some(manifest), &held.name);
+        if (1..held.bytes).contains(&offered) {
+            return Err(CopyError::Invalid(format!(
+                "the member offers {offered} bytes of {}, but the backup has {}; keep the backup, and check the \
+                 member with `munimentd fsck`",
+                held.name, held.bytes
+            )));
+        }
+    }
+
+    Ok(())
 }
 
 /// Checks the state dump, and the evidence in `scope`.
@@ -411,5 +438,7 @@ fn commit(
 
     files.commit(&dir.join(FOUNDING), &snapshot.roster.founding().encode())?;
     files.commit(&dir.join(BACKUP), &bytes)?;
+
+    // A crash here leaves deleted reports, which the next backup removes.
     files.trim(Some(&snapshot.offer.manifest))
 }

@@ -15,12 +15,13 @@ use muniment_core::roster::Roster;
 use muniment_core::{Hash, TreeSize};
 use muniment_object_store::StateDir;
 use muniment_raft::standalone::{ApplyError, Entries, Lifecycle, RaftEntry, Request, panic_message, root_at};
-use muniment_raft::{AlarmCode, Feed, StartError, stored_roster};
+use muniment_raft::{AlarmCode, Feed, NodeState, StartError, stored_roster};
 use muniment_state_machine::StoreFault;
-use muniment_storage::ledger::RecoveryPointJob;
+use muniment_storage::ledger::{Deletion, RecoveryPointJob};
 use muniment_storage::{DataDir, FileDisk, StorageError};
 use tokio::sync::mpsc;
 
+use crate::deletion::{AWAITS_MEMBER, DeletionRequest};
 use crate::error::CopyError;
 use crate::local_copy::{LocalCopy, open_dir, state_dir, store_roster};
 use crate::replica::{Replica, ReplicaOptions, Shared};
@@ -41,6 +42,7 @@ struct Follower {
     data_dir: DataDir,
     state_dir: StateDir,
     copy: LocalCopy,
+    deletions: mpsc::UnboundedReceiver<DeletionRequest>,
     /// The checkpoint that the entries being applied must lead to.
     target: Option<Checkpoint>,
     /// The minimum size of the next snapshot, so that one that failed its checks is not fetched again.
@@ -110,7 +112,8 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
     }
 
     let (running, ended) = mpsc::channel(1);
-    let shared = Arc::new(Shared::new(options, view.clone(), ended));
+    let (deletion_sender, deletions) = mpsc::unbounded_channel();
+    let shared = Arc::new(Shared::new(options, view.clone(), deletion_sender, ended));
     shared.lifecycle.report_repairs(data_dir.repairs());
     checkpoint.into_iter().for_each(|checkpoint| shared.publish(view.clone(), checkpoint));
 
@@ -136,6 +139,7 @@ fn start(mut options: ReplicaOptions) -> Result<Arc<Shared>, CopyError> {
             data_dir,
             state_dir,
             copy,
+            deletions,
             target: None,
             min_snapshot: TreeSize(1),
             next_sync: Instant::now(),
@@ -199,6 +203,8 @@ impl Follower {
                 Err(_) if self.copy.machine.files.is_damaged() => {}
                 Err(error) => lifecycle.fail(error.to_string()),
             }
+
+            self.answer_deletions();
         }
 
         let checkpoint = self.served();
@@ -208,6 +214,34 @@ impl Follower {
         if let Err(error) = synced {
             lifecycle.fail(format!("cannot write a recovery point: {error}"));
         }
+    }
+
+    fn answer_deletions(&mut self) {
+        while let Ok(request) = self.deletions.try_recv() {
+            if !request.reply.is_closed() {
+                let deletion = self.delete_reports(&request);
+                request.reply.send(deletion).ok();
+            }
+        }
+    }
+
+    fn delete_reports(&mut self, request: &DeletionRequest) -> Result<Deletion, StorageError> {
+        let is_running = matches!(self.shared.lifecycle.state(), NodeState::Running);
+        let is_current = self.shared.contact().is_current && self.served().is_some();
+        if !is_running || !is_current {
+            return Ok(AWAITS_MEMBER);
+        }
+
+        // A view from before an installation would take the deleted files for damage.
+        self.shared.published.publish(self.copy.machine.publish());
+        self.finish_sync()?;
+        let deletion = request.run(&self.copy)?;
+
+        let segments = self.copy.machine.files.first_report_segment();
+        if segments > 0 {
+            self.data_dir.remove_stray_reports(segments)?;
+        }
+        Ok(deletion)
     }
 
     /// Frees the memory of a spill that has ended, and starts the one that is due. That may be between two

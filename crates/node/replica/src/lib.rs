@@ -10,6 +10,7 @@
 
 mod archive;
 mod backup;
+mod deletion;
 mod error;
 mod follower;
 mod local_copy;

@@ -8,11 +8,12 @@ use std::sync::Arc;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::founding::Founding;
 use muniment_core::roster::Roster;
+use muniment_core::{LeafIndex, UnixMillis};
 use muniment_object_store::{StateDir, StateOptions};
 use muniment_raft::StartError;
 use muniment_raft::standalone::{Machine, resume};
 use muniment_state_machine::Ledger;
-use muniment_storage::ledger::{Checkpoints, OpenLedger, RecoveryPointJob};
+use muniment_storage::ledger::{Checkpoints, Deletion, OpenLedger, RecoveryPointJob};
 use muniment_storage::{DataDir, FileDisk, Identity, SideFile, StorageError};
 
 use crate::error::CopyError;
@@ -109,6 +110,29 @@ impl LocalCopy {
             writer.keep_uncertified()?;
         }
         Ok(())
+    }
+
+    /// Deletes the oldest segments of reports that lie below a leaf and under the floor `before`. That must be in
+    /// force at the recovery point. Older dumps do not matter, because no start of such a directory uses one.
+    pub(crate) fn delete_reports(
+        &self,
+        below: LeafIndex,
+        before: UnixMillis,
+    ) -> Result<Deletion, StorageError> {
+        let files = &self.machine.files;
+        let delete = || files.delete_reports(below, before, UnixMillis(0));
+
+        let deletion = delete()?;
+        if deletion != Deletion::AWAITS_DUMPS {
+            return Ok(deletion);
+        }
+
+        // The files need some full dump, and a state with an object store may have written only partial ones.
+        self.sync_whole(None).map_err(|error| match error {
+            StartError::Storage(error) => error,
+            other => StorageError::Refused { what: format!("cannot write a state dump: {other}") },
+        })?;
+        delete()
     }
 
     /// Like `prepare_sync`, but writes the recovery point at once.

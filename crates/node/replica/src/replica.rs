@@ -18,6 +18,7 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 
+use crate::deletion::DeletionRequest;
 use crate::progress::Progress;
 use crate::transfer::request_size;
 
@@ -66,6 +67,8 @@ pub(super) struct Shared {
     pub(super) published: Published,
     pub(super) cosigned: Cosigned,
     pub(super) progress: Progress,
+    /// To the follower thread.
+    pub(super) deletions: mpsc::UnboundedSender<DeletionRequest>,
     members: Mutex<(Arc<Roster>, Arc<ReceiptVerifier>)>,
     contact: Mutex<Contact>,
     /// When the last confirmation of a read began, and its result. Held while one is under way.
@@ -86,7 +89,12 @@ pub(super) struct Contact {
 }
 
 impl Shared {
-    pub(super) fn new(options: ReplicaOptions, view: LedgerView, ended: mpsc::Receiver<()>) -> Self {
+    pub(super) fn new(
+        options: ReplicaOptions,
+        view: LedgerView,
+        deletions: mpsc::UnboundedSender<DeletionRequest>,
+        ended: mpsc::Receiver<()>,
+    ) -> Self {
         let is_offline = options.feed.is_none();
         let contact = Contact {
             leader: None,
@@ -104,6 +112,7 @@ impl Shared {
             published: Published::new(view),
             cosigned: Cosigned::default(),
             progress: Progress::default(),
+            deletions,
             contact: Mutex::new(contact),
             confirmed: tokio::sync::Mutex::default(),
             ended: tokio::sync::Mutex::new(ended),

@@ -3,6 +3,7 @@
 //! An intact source is copied. Any other is rebuilt leaf by leaf, up to the largest signed root that its
 //! hashes lead to, with the help of the other sources' files and checkpoints (`docs/internals/copies.md`).
 
+mod deleted;
 mod hashes;
 mod leaves;
 mod log;
@@ -247,6 +248,9 @@ impl Salvage {
         let held = copied.or(offered.map(|(size, _)| size)).unwrap_or(held);
         let mut unused = unused(is_log_lost, cosigned..proven, size..held);
         unused.extend(rebuilt.wrong_signer.iter().map(|what| format!("an admission is invalid: {what}")));
+        unused.extend(rebuilt.unmarked_below.map(|leaf| {
+            format!("its reports below leaf {leaf} were deleted, but read as damaged because stubs are lost")
+        }));
 
         let has_stub = (0..size).any(|leaf| rebuilt.losses.of(leaf) != Some(LostPart::Stub));
         let archive =

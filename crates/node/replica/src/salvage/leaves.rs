@@ -10,8 +10,8 @@ use muniment_core::digest::record_digest;
 use muniment_core::founding::Founding;
 use muniment_core::keys::PUBLIC_KEY_LENGTH;
 use muniment_core::leaf::{CheckedLeaf, OpenLeaf, check_each};
-use muniment_core::{Blind, Hash, LedgerId, RetentionClass, Stub, Tree};
-use muniment_storage::ledger::{FrameStart, Remains, SalvagedLeaf, StoredAddress};
+use muniment_core::{Blind, Hash, LedgerId, RetentionClass, Stub, Tree, retention};
+use muniment_storage::ledger::{FrameStart, Remains, SalvagedLeaf, StoredAddress, closes_reports};
 
 /// Leaves that are read ahead: those of the largest admission, and the first of the next.
 const READ_AHEAD: usize = 2049;
@@ -43,6 +43,8 @@ pub(super) struct Leaves<'a, H> {
     /// Where the next record of each class is expected. These replace lost address rows.
     records: [FrameStart; 5],
     admissions: FrameStart,
+    /// The last stub that was found.
+    previous: Option<Stub>,
 }
 
 impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
@@ -56,6 +58,7 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
             ahead: VecDeque::new(),
             records: RetentionClass::ALL.map(|class| FrameStart::first(Some(class))),
             admissions: FrameStart::first(None),
+            previous: None,
         }
     }
 
@@ -68,8 +71,15 @@ impl<'a, H: Iterator<Item = Hash>> Leaves<'a, H> {
         let is_its = |stub: &[u8; Stub::LENGTH]| suite.leaf(Tree::Ledger, stub) == hash;
         let stub = copies.iter().filter_map(|copy| copy.stub(index)).find(is_its);
         let address = copies.iter().find_map(|copy| copy.address(index));
-        let class = stub.and_then(|stub| Stub::decode(&stub).ok()).map(|stub| stub.class);
-        let class = class.or(address.map(|address| address.class));
+        let decoded = stub.and_then(|stub| Stub::decode(&stub).ok());
+        let class = decoded.map(|stub| stub.class).or(address.map(|address| address.class));
+
+        if let Some(next) = decoded
+            && self.previous.replace(next).is_some_and(|previous| closes_reports(&previous, &next))
+        {
+            let reports = &mut self.records[usize::from(retention::CLASS.number())];
+            *reports = reports.in_next_period();
+        }
 
         let (payload, checked) = class.and_then(|class| self.record(stub.as_ref(), class, address)).unzip();
         let digest = checked.as_ref().map(|checked| checked.record_digest);

@@ -6,9 +6,8 @@ use std::path::Path;
 use std::sync::atomic::Ordering;
 
 use muniment_core::checkpoint::Checkpoint;
-use muniment_core::leaf::CheckedLeaf;
 use muniment_core::roster::Roster;
-use muniment_core::{Blind, LeafIndex, Stub, TreeSize, Verdict};
+use muniment_core::{Blind, LeafIndex, Stub, TreeSize, UnixMillis, Verdict};
 use muniment_object_store::StateDir;
 use muniment_raft::StartError;
 use muniment_raft::standalone::{Machine, log_id};
@@ -16,8 +15,9 @@ use muniment_state_machine::judge::Original;
 use muniment_state_machine::replay::{Deviation, Replay, Submitted};
 use muniment_state_machine::{Ledger, StoreFault};
 use muniment_storage::DataDir;
-use muniment_storage::ledger::{EntryPosition, OpenLedger, Remains};
+use muniment_storage::ledger::{EntryPosition, OpenLedger, Remains, Writer};
 
+use super::deleted::DeletedReports;
 use super::hashes::{Hashes, Roots};
 use super::leaves::{Found, Group, Leaves};
 use super::losses::{Losses, LostPart};
@@ -41,17 +41,49 @@ pub(super) struct Rebuild<'a> {
 /// A state, and the entry that led to it.
 pub(super) type State = (Ledger, Option<EntryPosition>);
 
-/// A rebuilt directory that has no recovery point yet.
+/// A rebuilt directory that lacks its last recovery point.
 pub(super) struct Rebuilt {
     data_dir: DataDir,
     pub(super) copy: LocalCopy,
     pub(super) losses: Losses,
     pub(super) wrong_signer: Option<String>,
+    /// The reports below this leaf were deleted, but the files do not say so.
+    pub(super) unmarked_below: Option<LeafIndex>,
 }
 
 impl Rebuild<'_> {
     /// Writes the first `size` leaves, replacing an earlier attempt. A missing `state` is rebuilt from them.
     pub(super) fn write(&self, size: u64, state: Option<State>) -> Result<Rebuilt, CopyError> {
+        let deleted_under = |before| DeletedReports::find(self.copies, size, before);
+
+        // A state that is rebuilt has its floor only at the end. Assume that it covers all, and else start again.
+        let floor = state.as_ref().map(|(ledger, _)| ledger.view().expired_before());
+        let assumed = deleted_under(floor.unwrap_or(UnixMillis(u64::MAX)));
+        let mut rebuilt = self.write_leaves(size, state, assumed)?;
+
+        let deleted = match floor {
+            Some(_) => assumed,
+            None => deleted_under(rebuilt.copy.machine.ledger.view().expired_before()),
+        };
+        if deleted.kept_from != assumed.kept_from {
+            drop(rebuilt);
+            rebuilt = self.write_leaves(size, None, deleted)?;
+        }
+
+        if deleted.kept_from.0 > 0 {
+            rebuilt.copy.sync_whole(None)?;
+            let is_marked = deleted.remove_from(&rebuilt.copy)?;
+            rebuilt.unmarked_below = (!is_marked).then_some(deleted.kept_from);
+        }
+        Ok(rebuilt)
+    }
+
+    fn write_leaves(
+        &self,
+        size: u64,
+        state: Option<State>,
+        deleted: DeletedReports,
+    ) -> Result<Rebuilt, CopyError> {
         if self.dir.exists() {
             fs::remove_dir_all(self.dir).map_err(|error| CopyError::io("remove", self.dir, &error))?;
         }
@@ -71,22 +103,21 @@ impl Rebuild<'_> {
         let hashes =
             (0..size).zip(Hashes::new(founding.suite, self.copies, self.roots)).map(|(_, hash)| hash);
 
-        for Group { leaves, admission, signer } in Leaves::new(founding, self.copies, hashes) {
+        for Group { mut leaves, admission, signer } in Leaves::new(founding, self.copies, hashes) {
             // A leaf that the ledger wrote itself is proven without an admission.
             let is_own =
                 |found: &Found| found.checked.as_ref().is_some_and(|checked| checked.record.is_none());
             let admission = admission.or_else(|| (!leaves.iter().all(is_own)).then(Vec::new));
             let has_lost_admission = admission.as_ref().is_some_and(Vec::is_empty);
 
-            // A lost record cannot be corrected. Its loss is noted at its own leaf.
-            let earlier = |leaf: LeafIndex| match leaf.0.checked_sub(writer.size().0) {
-                Some(position) => leaves.get(usize::try_from(position).ok()?)?.checked.clone(),
-                None => writer.checked_leaf(leaf).ok(),
-            };
+            let earlier = |leaf| original(leaf, &writer, &leaves, deleted);
 
             for (index, found) in (writer.size().0..).zip(&leaves) {
                 let stub = found.leaf.stub.and_then(|stub| Stub::decode(&stub).ok());
+                let deleted_stub = stub.filter(|stub| deleted.contains(LeafIndex(index), stub));
+
                 match (&stub, &found.checked) {
+                    _ if deleted_stub.is_some() => {}
                     (None, _) => losses.note(index, LostPart::Stub),
                     (_, None) => losses.note(index, LostPart::Record),
                     _ if has_lost_admission => losses.note(index, LostPart::Admission),
@@ -95,9 +126,19 @@ impl Rebuild<'_> {
                 if let Some(signed) = signer.zip(stub.map(|stub| stub.submitter)) {
                     signers.entry(signed).or_insert(LeafIndex(index));
                 }
-                if state.is_none() && !judge.apply(stub, found, earlier).map_err(StartError::from)? {
+
+                if state.is_some() {
+                    continue;
+                }
+                if let Some(stub) = deleted_stub {
+                    judge.skip_deleted(stub).map_err(StartError::from)?;
+                } else if !judge.apply(stub, found, earlier).map_err(StartError::from)? {
                     losses.not_in_state.insert(stub.map(|stub| stub.kind), LeafIndex(index));
                 }
+            }
+
+            for (index, found) in (writer.size().0..).zip(&mut leaves) {
+                deleted.pad(LeafIndex(index), found);
             }
 
             let leaves: Vec<_> = leaves.into_iter().map(|found| found.leaf).collect();
@@ -115,8 +156,36 @@ impl Rebuild<'_> {
 
         let position = position.map(|at| log_id(at.raft_term.0, at.log_index.0));
         let machine = Machine::after(ledger, writer, view, position);
-        Ok(Rebuilt { data_dir, copy: LocalCopy { machine, checkpoints }, losses, wrong_signer })
+        Ok(Rebuilt {
+            data_dir,
+            copy: LocalCopy { machine, checkpoints },
+            losses,
+            wrong_signer,
+            unmarked_below: None,
+        })
     }
+}
+
+/// The target of a correction, among the leaves that are written and those that follow them. A lost record cannot
+/// be corrected. Its loss is noted at its own leaf.
+fn original(
+    leaf: LeafIndex,
+    writer: &Writer,
+    following: &[Found],
+    deleted: DeletedReports,
+) -> Option<Original> {
+    let unwritten = match leaf.0.checked_sub(writer.size().0) {
+        Some(position) => Some(following.get(usize::try_from(position).ok()?)?),
+        None => None,
+    };
+
+    let stub = unwritten.map_or_else(|| writer.stub(leaf).ok(), |found| found.leaf.stub)?;
+    let stub = Stub::decode(&stub).ok()?;
+    if deleted.contains(leaf, &stub) {
+        return Some(Original::deleted(stub));
+    }
+
+    Original::of(unwritten.map_or_else(|| writer.checked_leaf(leaf).ok(), |found| found.checked.clone())?)
 }
 
 impl Rebuilt {
@@ -148,7 +217,7 @@ impl Judge {
         &mut self,
         stub: Option<Stub>,
         found: &Found,
-        earlier: impl Fn(LeafIndex) -> Option<CheckedLeaf>,
+        earlier: impl Fn(LeafIndex) -> Option<Original>,
     ) -> Result<bool, StoreFault> {
         // A leaf without a stub must still take its index. Only its time and rules version matter for that.
         let stub = stub.or(self.previous).unwrap_or_else(|| self.first_stub());
@@ -156,7 +225,7 @@ impl Judge {
 
         let decoded = found.checked.as_ref().and_then(|checked| checked.record.as_ref());
         let needed = decoded.and_then(|record| self.replay.needed_original(&stub, record));
-        let original = needed.and_then(earlier).and_then(Original::of);
+        let original = needed.and_then(earlier);
 
         let record = found.leaf.payload.get(size_of::<Blind>()..).zip(found.checked.as_ref());
         let submitted = record.and_then(|(bytes, checked)| {
@@ -170,6 +239,11 @@ impl Judge {
 
         let judged = self.replay.leaf(&stub, submitted)?;
         Ok(record.is_some() && !matches!(judged, Err(Deviation::Refused(_) | Deviation::Duplicate)))
+    }
+
+    fn skip_deleted(&mut self, stub: Stub) -> Result<(), StoreFault> {
+        self.previous = Some(stub);
+        self.replay.deleted(&stub).map(drop)
     }
 
     fn first_stub(&self) -> Stub {
