@@ -47,4 +47,5 @@ const (
 	ErrDamaged                Reason = "DAMAGED"
 	ErrInternal               Reason = "INTERNAL"
 	ErrConditionFailed        Reason = "CONDITION_FAILED"
+	ErrPruned                 Reason = "PRUNED"
 )

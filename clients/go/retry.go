@@ -239,8 +239,8 @@ func (r *retrier) failed(ctx context.Context, conn *transport.Conn, err error) e
 	switch {
 	case refusal.is(ErrBadSignature) && r.client.signs(conn) && r.mayHaveOwnMember():
 		r.keyErr = refusal
-	case refusal.is(ErrNotFound) && !r.isWrite && r.client.trusted.excludes(statusOf(conn)):
-		// Nothing proves that something is absent.
+	case refusal.is(ErrNotFound, ErrPruned) && !r.isWrite && r.client.trusted.excludes(statusOf(conn)):
+		// Nothing proves that something is absent or deleted.
 		r.trustedOnly = true
 	case !refusal.isTransient():
 		return refusal

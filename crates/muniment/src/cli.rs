@@ -61,6 +61,7 @@ Exit codes:
   5    unavailable, timed out, or undecidable with this trust file or version
   6    not permitted
   7    conflict with the ledger's state or an earlier write
+  8    the report is deleted, because it has expired
   130  interrupted
   141  stdout was closed before the command finished
 

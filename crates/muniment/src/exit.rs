@@ -4,6 +4,7 @@ use std::io;
 use std::process::ExitCode;
 
 use muniment_client::Class;
+use muniment_core::Reason;
 use muniment_core::verify::Outcome;
 use muniment_import::ImportError;
 use muniment_io::UsageError;
@@ -31,6 +32,8 @@ pub(crate) enum Exit {
     NotPermitted = 6,
     /// The request conflicts with the ledger's state or an earlier write.
     Conflict = 7,
+    /// The report is deleted, as the ledger's floor allows.
+    Deleted = 8,
     /// The user interrupted the command.
     Interrupted = 130,
     /// Stdout was closed before the command finished. Shells report SIGPIPE with this code.
@@ -78,6 +81,9 @@ impl Exit {
             return Self::OutputClosed;
         }
 
+        if call(error).is_some_and(|error| error.reason() == Some(Reason::Pruned)) {
+            return Self::Deleted;
+        }
         if let Some(class) = class_of_library(error) {
             return Self::of_class(class);
         }

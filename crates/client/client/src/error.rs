@@ -277,7 +277,9 @@ pub const fn advice(reason: Reason) -> &'static str {
         }
         Reason::DecisionRefused => "check the current state of the object that the decision refers to",
         Reason::ConditionFailed => "read the object again, and decide again",
-        Reason::Pruned => "ask for reports from the floor on, which `muniment retention status` shows",
+        Reason::Pruned => {
+            "ask from the floor on, which `muniment retention status` shows: only backups have older reports"
+        }
         Reason::NotPermitted => "use a certificate whose role and bureau permit this call",
         Reason::NotFound => "check the identifier; the response reflects all earlier writes",
         Reason::Unauthenticated => "use a certificate that a bureau's CA issued for its trust domain",

@@ -15,12 +15,11 @@ use crate::error::Error;
 use crate::query::{names_persons, purpose_of};
 
 /// The methods that a [`RawRead`] can name. None of them writes.
-const PATHS: [&str; 9] = [
+const PATHS: [&str; 8] = [
     "/muniment.v1.LedgerService/GetBureau",
     "/muniment.v1.LedgerService/GetCheckpoint",
     "/muniment.v1.LedgerService/GetMembers",
     "/muniment.v1.LedgerService/GetReceipt",
-    "/muniment.v1.LedgerService/GetRetention",
     "/muniment.v1.LedgerService/GetStatistics",
     "/muniment.v1.LedgerService/ListParties",
     "/muniment.v1.LedgerService/ListRecords",
@@ -35,8 +34,8 @@ pub struct RawRead {
 }
 
 impl RawRead {
-    /// The method of this name: `GetBureau`, `GetCheckpoint`, `GetMembers`, `GetReceipt`, `GetRetention`,
-    /// `GetStatistics`, `ListParties`, `ListRecords` or `Query`.
+    /// The method of this name: `GetBureau`, `GetCheckpoint`, `GetMembers`, `GetReceipt`, `GetStatistics`,
+    /// `ListParties`, `ListRecords` or `Query`.
     ///
     /// ```
     /// use muniment_client::RawRead;

@@ -3,6 +3,7 @@
 use muniment_core::retention::{can_expire, reaches_before};
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, UnixMillis};
+use muniment_proto::v1::RecordFilter;
 
 use crate::words::time;
 
@@ -13,8 +14,7 @@ pub fn in_words(floor: UnixMillis) -> String {
 }
 
 /// The part of a question from the floor on. `None` if its period ends before that.
-#[must_use]
-pub fn later_part(question: &Question, floor: UnixMillis) -> Option<Question> {
+pub(crate) fn later_part(question: &Question, floor: UnixMillis) -> Option<Question> {
     let Period { from_ms, to_ms } = question.accepted.unwrap_or_default();
     let accepted = Some(Period { from_ms: from_ms.max(floor.0), to_ms });
 
@@ -22,8 +22,7 @@ pub fn later_part(question: &Question, floor: UnixMillis) -> Option<Question> {
 }
 
 /// The part of a question before the floor, for the kinds that never expire. `None` if it has no such part.
-#[must_use]
-pub fn earlier_part(question: &Question, floor: UnixMillis) -> Option<Question> {
+pub(crate) fn earlier_part(question: &Question, floor: UnixMillis) -> Option<Question> {
     let lasting = (0..=u8::MAX).filter_map(Kind::from_number).filter(|kind| !can_expire(*kind));
     let is_asked = |number: &u32| question.kinds.is_empty() || question.kinds.contains(number);
     let kinds = Vec::from_iter(lasting.map(|kind| u32::from(kind.number())).filter(is_asked));
@@ -35,9 +34,54 @@ pub fn earlier_part(question: &Question, floor: UnixMillis) -> Option<Question> 
     (!kinds.is_empty() && from_ms < to_ms).then(|| Question { kinds, accepted, ..question.clone() })
 }
 
-/// Whether any floor could matter to a question.
+/// The questions that together have all matches but the expired reports, in the order of their leaves. A question
+/// for nothing else stays as it is, so that a node which has deleted them says so.
 #[must_use]
-pub fn may_cut(question: &Question) -> bool {
+pub fn parts(question: &Question, floor: UnixMillis) -> Vec<Question> {
+    let parts = Vec::from_iter(earlier_part(question, floor).into_iter().chain(later_part(question, floor)));
+    if parts.is_empty() || !reaches_before(question, floor) { vec![question.clone()] } else { parts }
+}
+
+/// The last of those parts, for a saved answer or a package, with a warning about what it leaves out.
+#[must_use]
+pub fn one_part(question: &Question, floor: UnixMillis) -> (Question, Option<String>) {
+    match &parts(question, floor)[..] {
+        [_, later] => {
+            let warning = format!(
+                "this is WITHOUT ANY RECORD accepted before {}, because evidence holds one question, and reports \
+                 before that have expired. For older records of other kinds, ask again by their kinds",
+                time(floor)
+            );
+            (later.clone(), Some(warning))
+        }
+        [only] if only != question => (only.clone(), Some(format!("this is {}", in_words(floor)))),
+        _ => (question.clone(), None),
+    }
+}
+
+/// As [`parts`], for the filter of a list. There is none if it selects only expired reports.
+#[must_use]
+pub fn filters(filter: Option<RecordFilter>, floor: UnixMillis) -> Vec<Option<RecordFilter>> {
+    let whole = filter.clone().unwrap_or_default();
+    let question = Question {
+        kinds: whole.kinds.iter().map(|kind| kind.cast_unsigned()).collect(),
+        accepted: Some(Period { from_ms: whole.accepted_from_ms, to_ms: whole.accepted_until_ms }),
+        ..Question::default()
+    };
+    if !reaches_before(&question, floor) {
+        return vec![filter];
+    }
+
+    let narrowed = |part: Question| {
+        let Period { from_ms, to_ms } = part.accepted.unwrap_or_default();
+        let kinds = part.kinds.iter().map(|kind| kind.cast_signed()).collect();
+        Some(RecordFilter { kinds, accepted_from_ms: from_ms, accepted_until_ms: to_ms, ..whole.clone() })
+    };
+    earlier_part(&question, floor).into_iter().chain(later_part(&question, floor)).map(narrowed).collect()
+}
+
+/// Whether any floor could matter to a question.
+pub(crate) fn may_cut(question: &Question) -> bool {
     reaches_before(question, UnixMillis(u64::MAX))
 }
 
@@ -50,6 +94,13 @@ mod tests {
 
     fn accepted(from_ms: u64, to_ms: u64) -> Question {
         Question { accepted: Some(Period { from_ms, to_ms }), ..Question::default() }
+    }
+
+    #[test]
+    fn without_a_floor_nothing_changes() {
+        assert_eq!(parts(&Question::default(), UnixMillis(0)), [Question::default()]);
+        assert_eq!(one_part(&Question::default(), UnixMillis(0)), (Question::default(), None));
+        assert_eq!(filters(None, UnixMillis(0)), [None]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 
 use futures::future::BoxFuture;
-use futures::{FutureExt as _, TryStreamExt as _};
+use futures::{FutureExt as _, Stream, StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Answer, Class, Client, LedgerRecord, ListOptions, QueryError, QueryOptions};
 use muniment_core::follow_up::ToldClosing;
 use muniment_core::retention::reaches_before;
@@ -63,15 +63,12 @@ impl Source for Ledger<'_> {
     fn confidential<'a>(&'a self, kinds: &'a [Kind], visit: Visit<'a>) -> BoxFuture<'a, Result<()>> {
         let kinds = kinds.iter().map(|kind| kind.number().into()).collect();
         let filter = Some(RecordFilter { kinds, confidential_only: true, ..RecordFilter::default() });
-        let options =
-            ListOptions { filter, freshness: self.freshness, with_expired: true, ..ListOptions::default() };
+        let options = ListOptions { filter, ..ListOptions::default() };
 
         async move {
-            let mut records = Box::pin(self.client.list(options));
+            let mut records = Box::pin(self.list_unexpired(options).await?);
             while let Some(found) = records.try_next().await? {
-                if !found.is_deleted() {
-                    visit(&found)?;
-                }
+                visit(&found)?;
             }
             Ok(())
         }
@@ -154,6 +151,18 @@ impl Ledger<'_> {
             return Ok(None);
         }
         Ok(Some(self.floor().await?).filter(|floor| reaches_before(question, *floor)))
+    }
+
+    /// Lists records with this ledger's freshness, and without the expired reports.
+    pub async fn list_unexpired(
+        &self,
+        options: ListOptions,
+    ) -> Result<impl Stream<Item = Result<LedgerRecord, muniment_client::Error>> + Send + use<>> {
+        let filters = floor::filters(options.filter.clone(), self.floor().await?);
+        let list =
+            |filter| self.client.list(ListOptions { filter, freshness: self.freshness, ..options.clone() });
+
+        Ok(stream::iter(Vec::from_iter(filters.into_iter().map(list))).flatten())
     }
 
     /// Leaves ascend by acceptance, so the two parts of a question give its matches in order.

@@ -81,11 +81,10 @@ async fn search(
 async fn confidential(ledger: Ledger<'_>, spellings: &[String], corrections: &Corrections) -> Result<Found> {
     let kinds = KINDS.map(|kind| kind.number().into()).into();
     let filter = Some(RecordFilter { kinds, confidential_only: true, ..RecordFilter::default() });
-    let options =
-        ListOptions { filter, page_size: Some(1_000), freshness: ledger.freshness, ..ListOptions::default() };
+    let options = ListOptions { filter, page_size: Some(1_000), ..ListOptions::default() };
 
     let mut found = Found::new();
-    let mut records = Box::pin(ledger.client.list(options));
+    let mut records = Box::pin(ledger.list_unexpired(options).await?);
     while let Some(record) = records.try_next().await? {
         if issuer_and_licence(&corrections.in_effect(&record))
             .is_some_and(|(_, licence)| spellings.contains(licence))

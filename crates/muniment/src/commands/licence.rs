@@ -133,6 +133,7 @@ async fn show(client: &Client, arguments: &ShowArguments) -> anyhow::Result<Exit
     let indexed =
         Box::pin(licence_records::indexed(stale::ledger(client, Proof::OwnBureau), &spellings, corrections))
             .await?;
+    super::retention::note_floor(client).await?;
     let (records, names) = match indexed {
         Some(found) => Box::pin(select(found, evaluator.as_mut(), &spellings, &arguments.period)).await?,
         None => Box::pin(scan(&ledger, evaluator.as_mut(), &spellings, &arguments.period)).await?,

@@ -18,7 +18,7 @@ use muniment_findings::search::corrected_since;
 use muniment_io::{UsageError, console};
 use muniment_reader::search::{Names, Plan, Plans, Search, Spellings, suggestions};
 use muniment_reader::words::records;
-use muniment_reader::{Corrections, Ledger, Proof};
+use muniment_reader::{Corrections, Ledger, Proof, floor};
 
 use self::answers::Answers;
 pub(crate) use self::describe::{in_words, period_in_words};
@@ -197,7 +197,7 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
     let read =
         async |plan: &Plan| Box::pin(Answers::read(ledger, plan, !arguments.conditions.accepted, save)).await;
     let (plan, answers) = Box::pin(arguments.conditions.ask(ledger, &names, read)).await?;
-    let Answers { mut listing, withheld, corrections: saved, extent, file } = answers;
+    let Answers { mut listing, withheld, corrections: saved, extent, omitted, file } = answers;
 
     let since = listing.since()?.into_iter().fold(corrected_since(&plan.whole), UnixMillis::min);
     let unproven = Ledger { proof: Proof::OwnBureau, ..ledger };
@@ -215,14 +215,15 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
 
     let count = listing.len();
     let question = &plan.whole;
-    let always = if question.occurred.or(question.accepted).is_none() { "; at any time" } else { "" };
+    let is_unlimited = question.occurred.or(question.accepted).is_none() && omitted.is_none();
+    let always = if is_unlimited { "; at any time" } else { "" };
     console::note(format_args!("question: {}{always}", in_words(question, period::in_words)))?;
     if count == 0 {
         console::note("no record matches this question")?;
         Box::pin(suggestions(ledger, &names.parties, question)).await.iter().try_for_each(console::note)?;
     }
     console::note(format_args!("{}, {extent}", records(count, withheld)))?;
-    plan.warnings.iter().try_for_each(console::note)?;
+    omitted.iter().chain(&plan.warnings).try_for_each(console::note)?;
     if question.misses_confidential() {
         console::note(CONFIDENTIAL)?;
     }
@@ -292,13 +293,19 @@ pub(super) async fn start(
     conditions.check_provable()?;
 
     let ledger = stale::ledger(client, if stale::is_allowed() { Proof::OwnBureau } else { Proof::Quorum });
-    let start = async |plan: &Plan| answers::start(ledger, plan.only_question()?).await;
-    let (plan, answer) = Box::pin(conditions.ask(ledger, &Names::read(ledger).await?, start)).await?;
+    let start = async |plan: &Plan| {
+        let whole = plan.only_question()?;
+        let floor = ledger.floor_within(whole).await?.unwrap_or(UnixMillis(0));
+        let (question, omitted) = floor::one_part(whole, floor);
+        Ok((answers::start(ledger, &question).await?, omitted))
+    };
+    let (plan, (answer, omitted)) =
+        Box::pin(conditions.ask(ledger, &Names::read(ledger).await?, start)).await?;
 
     let unproven = Ledger { proof: Proof::OwnBureau, ..ledger };
     let mut evaluator = Box::pin(open_evaluator([&ledger, &unproven], corrected_since(&plan.whole))).await?;
     let corrected = evaluator.corrected_matches(&plan.parts).await?;
-    Ok((answer, corrected, plan.warnings))
+    Ok((answer, corrected, omitted.into_iter().chain(plan.warnings).collect()))
 }
 
 /// What an answer by licence or tag leaves out.

@@ -1,5 +1,7 @@
 //! `muniment retention`: the floor below which members delete reports.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use anyhow::{Context as _, bail};
 use chrono::{DateTime, Months};
 use clap::{Args, Subcommand, value_parser};
@@ -10,7 +12,7 @@ use muniment_core::{RulesVersion, UnixMillis};
 use muniment_io::{console, now, utc};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::{Floor, GetRetentionResponse};
-use muniment_reader::{DAY_MS, require_rules};
+use muniment_reader::{DAY_MS, floor, require_rules};
 use serde::Serialize;
 
 use super::{proposal, stale};
@@ -113,6 +115,18 @@ pub(super) async fn notice(client: &Client, body: &Body) -> anyhow::Result<Optio
             utc(before)
         )
     }))
+}
+
+/// Says that a command leaves out the expired reports, if there are any.
+pub(super) async fn note_floor(client: &Client) -> anyhow::Result<()> {
+    /// A command may read more than once.
+    static IS_NOTED: AtomicBool = AtomicBool::new(false);
+
+    let before = client.floor(stale::freshness()).await?;
+    if before.0 != 0 && !IS_NOTED.swap(true, Ordering::Relaxed) {
+        console::note(format_args!("this is {}", floor::in_words(before)))?;
+    }
+    Ok(())
 }
 
 #[derive(Serialize)]

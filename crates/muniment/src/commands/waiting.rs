@@ -126,6 +126,8 @@ pub(crate) async fn run(
     let layout =
         Layout { format: arguments.output, is_supervised: arguments.all || arguments.bureau.is_some() };
 
+    super::retention::note_floor(client).await?;
+
     let shares = Shares::new(client.bureau());
     let mut rows = Rows { sharing, layout, list: LongList::new(layout.format), shares };
     let calendars = if layout.is_supervised {

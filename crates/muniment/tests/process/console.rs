@@ -30,10 +30,11 @@ use crate::ledger::{json, munimentd, now_ms};
 use crate::samples::{self, DATA_SET, with};
 
 const MANUAL: &str = include_str!("../../../../docs/operate/console.md");
-const READS: [&str; 27] = [
+const READS: [&str; 28] = [
     "context",
     "members",
     "is-old",
+    "floor",
     "proposals",
     "reconcile",
     "effectiveness",

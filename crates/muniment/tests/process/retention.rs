@@ -2,7 +2,9 @@
 
 mod aging_ledger;
 mod clock;
+mod commands;
 mod history;
+mod imports;
 
 pub(crate) use aging_ledger::{AgingLedger, CONSUMER, DATA_SET};
 pub(crate) use clock::DAY_MS;

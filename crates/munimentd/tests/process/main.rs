@@ -14,6 +14,7 @@ mod dev;
 mod dialler;
 mod environment;
 mod failover;
+mod false_deletions;
 mod fetched_lists;
 mod flood;
 mod fsck;

@@ -67,6 +67,7 @@ fn reads() -> Router {
         .route("/api/context", post(describe))
         .route("/api/members", post(members))
         .route("/api/is-old", post(is_old))
+        .route("/api/floor", post(floor))
         .route("/api/proposals", post(proposals))
         .route("/api/reconcile", post(results::reconcile))
         .route("/api/effectiveness", post(results::effectiveness))
@@ -114,6 +115,11 @@ async fn describe(Extension(api): Shared, staff: Option<Extension<Staff>>) -> Re
 /// Whether earlier releases may have imported names in other spellings.
 async fn is_old(Extension(api): Shared) -> Result<Response, Failure> {
     respond(&api.ledger(false).is_old().await)
+}
+
+/// The time before which reports are expired, or 0.
+async fn floor(Extension(api): Shared) -> Result<Response, Failure> {
+    respond(&api.client.floor(api.freshness).await?.0)
 }
 
 #[derive(Serialize)]

@@ -10,7 +10,8 @@ use std::time::{Duration, SystemTime};
 use muniment_client::{Batch, Client, Error, Prepared, Submitted};
 use muniment_core::{Reason, TreeSize, record};
 use muniment_import::{Identity, ImportKey, ImportLock, Quotas, Reading, is_out_of_scope};
-use muniment_log_parser::Allowance;
+use muniment_log_parser::event::may_be_expired;
+use muniment_log_parser::{Allowance, RowFault};
 use muniment_proto::header::Freshness;
 use muniment_proto::submission::Level;
 use tokio::sync::{mpsc, oneshot};
@@ -36,6 +37,13 @@ pub(crate) struct Entry {
     pub(crate) reading: Reading,
     /// The authorisations that cover the row. It cites the first that has quota left.
     pub(crate) allowances: Vec<Allowance>,
+}
+
+impl Entry {
+    /// All identities under which the ledger may have the row.
+    fn identities(&self) -> impl Iterator<Item = &Identity> {
+        self.earlier_identities.iter().map(|(earlier, _)| earlier).chain([&self.identity])
+    }
 }
 
 /// What became of an entry.
@@ -80,7 +88,7 @@ fn is_bad_record(error: &Error) -> bool {
 /// The outcome for a row that repeats a recorded event but names a person that the record lacks. It is
 /// rejected, because counting it as present would silently drop that person's tag.
 fn other_persons() -> Outcome {
-    Outcome::Rejected(muniment_log_parser::RowFault::OtherPersons.to_string().into())
+    Outcome::Rejected(RowFault::OtherPersons.to_string().into())
 }
 
 fn is_expired(error: &Error) -> bool {
@@ -268,7 +276,7 @@ impl Writer {
     }
 
     /// Returns the positions in `group` of the entries that the ledger lacks. An entry that the ledger has,
-    /// but without one of its persons, is marked as rejected in `outcomes`.
+    /// but without one of its persons, is marked as rejected in `outcomes`. So is one from before the floor.
     async fn missing(
         &mut self,
         entries: &[Entry],
@@ -292,10 +300,17 @@ impl Writer {
             return Ok(group);
         }
 
-        let wanted = group.iter().flat_map(|at| {
-            entries[*at].earlier_identities.iter().map(|(earlier, _)| earlier).chain([&entries[*at].identity])
-        });
-        let found = lookup(&self.client, &self.key, wanted.collect(), size).await?;
+        // The rows may have been mapped before this floor took effect. With an outdated floor, the lookup is refused.
+        let floor = self.client.floor(Freshness::StaleOk { max_lag: None }).await?;
+        let is_too_old = |at: &mut usize| {
+            entries[*at].identities().any(|identity| may_be_expired(identity.time.start, floor))
+        };
+        for at in group.extract_if(.., is_too_old) {
+            outcomes[at] = Outcome::Rejected(RowFault::BeforeFloor.to_string().into());
+        }
+
+        let wanted = group.iter().flat_map(|at| entries[*at].identities());
+        let found = lookup(&self.client, &self.key, wanted.collect(), size, floor).await?;
 
         // A record that an earlier mapping wrote can match only one row. If two rows gave that record then
         // but give different records now, they are two accesses, and the second must be written.

@@ -1,21 +1,22 @@
 //! A table on disk that follows a bureau's records, so that each is read from the ledger once.
 //!
 //! It has only what the ledger listed. It is rebuilt if it is missing or damaged, was made for another key,
-//! bureau, scope or ledger, or has leaves that the ledger has lost.
+//! bureau, scope, ledger or floor, or has leaves that the ledger has lost. It has nothing of expired reports.
 
 use std::io;
 use std::path::PathBuf;
 
 use futures::TryStreamExt as _;
 use muniment_client::{Client, LedgerRecord, ListOptions};
-use muniment_core::{BureauNumber, Kind, LeafIndex};
+use muniment_core::retention::is_expired;
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_proto::v1::RecordFilter;
 
 use crate::ImportError;
 use crate::department::Department;
 use crate::error::During as _;
 use crate::key::{ImportKey, Name};
-use crate::tally::Tally;
+use crate::tally::{self, Tally};
 use crate::tip::Tip;
 
 /// The page size for listing records: the largest allowed.
@@ -34,6 +35,8 @@ pub(crate) struct Cache {
     pub(crate) filter: RecordFilter,
     /// The kinds of which this import needs every record.
     pub(crate) needed_kinds: Vec<Kind>,
+    /// The time before which reports are expired, or 0.
+    pub(crate) floor: UnixMillis,
 }
 
 /// Identifies a combination of import key, bureau, scope and ledger. State files store it, so that a file
@@ -76,6 +79,14 @@ impl Cache {
             };
 
             let position = last_read.insert(Tip { leaf: found.leaf, stub: found.stub });
+            if is_expired(&found.stub, self.floor) {
+                continue;
+            }
+            if found.is_deleted() {
+                let what = "a later floor has taken effect during the import: run it again";
+                return Err(ImportError::Unusable(what.to_owned()));
+            }
+
             if found.record.is_none() {
                 table.set(&self.withheld(found.stub.kind), [1; N]).during(|| self.using())?;
             } else if self.department.is_some() {
@@ -97,7 +108,15 @@ impl Cache {
     /// The options that list the table's records from a leaf on.
     pub(crate) fn records_from(&self, from: LeafIndex) -> ListOptions {
         let filter = Some(self.filter.clone());
-        ListOptions { from, filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() }
+        ListOptions { from, filter, page_size: Some(PAGE_SIZE), with_expired: true, ..ListOptions::default() }
+    }
+
+    /// Empties a table from before the floor. An import that only looks rows up would never rebuild it.
+    pub(crate) fn drop_expired(&self) -> io::Result<()> {
+        if self.floor.0 == 0 {
+            return Ok(());
+        }
+        tally::empty_unless_marked(&self.path(), &self.full_mark())
     }
 
     pub(crate) fn path(&self) -> PathBuf {
@@ -149,8 +168,14 @@ impl Cache {
     }
 
     fn full_mark(&self) -> Name {
-        let Some(department) = &self.department else { return self.mark };
-        self.key.name(b"view", &[&self.mark[..], &department.view].concat())
+        let mut mark = self.mark;
+        if let Some(department) = &self.department {
+            mark = self.key.name(b"view", &[&mark[..], &department.view].concat());
+        }
+        if self.floor.0 != 0 {
+            mark = self.key.name(b"floor", &[&mark[..], &self.floor.0.to_be_bytes()].concat());
+        }
+        mark
     }
 
     /// The name that marks a kind of which a department has read a record.

@@ -29,13 +29,17 @@ pub const GRANT_KINDS: [Kind; 5] = [
 /// The most concurrent requests for the state of authorisations.
 pub(crate) const CONCURRENT_REQUESTS: usize = 8;
 
-/// Sets the rules version of an import.
+/// Sets the rules version and the floor of an import.
 ///
 /// # Errors
 /// If no member responds with it.
 pub async fn read_rules(client: &Client, import: &mut Import) -> Result<(), Error> {
     let rules = client.parties(Freshness::Linearizable).await?.rules;
     import.rules = RulesVersion(u8::try_from(rules).unwrap_or(u8::MAX));
+
+    if import.rules >= RulesVersion::RETENTION {
+        import.floor = client.floor(Freshness::Linearizable).await?;
+    }
     Ok(())
 }
 

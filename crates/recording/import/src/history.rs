@@ -86,9 +86,11 @@ impl History {
             key,
             filter: RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() },
             needed_kinds: vec![job.mapping.kind()],
+            floor: job.import.floor,
         };
         // Even an empty file shows a later import that there was a key.
         state_dir::open_lock(&cache.path()).during(|| cache.using())?;
+        cache.drop_expired().during(|| cache.using())?;
 
         let [stream] = crate::random()?;
 
@@ -203,7 +205,7 @@ impl History {
             return Ok(());
         }
 
-        let reports = match find_reports(&self.client, exchanges, size).await {
+        let reports = match find_reports(&self.client, exchanges, size, self.cache.floor).await {
             Ok(reports) => reports,
             Err(error) if error.class() == Class::Tampered => return Err(error.into()),
             // A query needs a cosigned checkpoint, but a list works while too few bureaus sign.

@@ -170,7 +170,8 @@ async fn written_by_others(
     observer: &dyn Observer,
 ) -> Result<Option<LeafIndex>, ImportError> {
     let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
-    let options = ListOptions { filter, page_size: Some(PAGE_SIZE), ..ListOptions::default() };
+    let options =
+        ListOptions { filter, page_size: Some(PAGE_SIZE), with_expired: true, ..ListOptions::default() };
     let mut records = std::pin::pin!(client.list(options));
 
     let department = Department::read(client, bureau).await?;

@@ -6,7 +6,7 @@ use std::ops::Range;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use muniment_client::{Client, LedgerRecord, QueryError, QueryOptions};
 use muniment_core::v1::{Period, Question, Record};
-use muniment_core::{Kind, TreeSize};
+use muniment_core::{Kind, TreeSize, UnixMillis};
 use muniment_log_parser::event;
 use muniment_proto::header::Freshness;
 
@@ -35,11 +35,12 @@ impl Exchange {
 }
 
 /// Returns each of the bureau's reports of the `wanted` exchanges once. The answer covers at least the first
-/// `size` leaves.
+/// `size` leaves, from the ledger's `floor` on.
 pub async fn find_reports(
     client: &Client,
     wanted: impl IntoIterator<Item = Exchange>,
     size: TreeSize,
+    floor: UnixMillis,
 ) -> Result<Vec<LedgerRecord>, QueryError> {
     let distinct: HashSet<Exchange> = wanted.into_iter().collect();
     let mut wanted: Vec<Exchange> = distinct.into_iter().collect();
@@ -48,7 +49,7 @@ pub async fn find_reports(
     wanted.sort_unstable_by_key(|exchange| exchange.time.start);
     let groups: Vec<Vec<Exchange>> = wanted.chunks(IDS_PER_QUERY).map(<[_]>::to_vec).collect();
 
-    let answers = stream::iter(groups).map(|group| Box::pin(ask(client, group, size)));
+    let answers = stream::iter(groups).map(|group| Box::pin(ask(client, group, size, floor)));
     answers.buffer_unordered(CONCURRENT_QUERIES).try_concat().await
 }
 
@@ -73,8 +74,10 @@ async fn ask(
     client: &Client,
     wanted: Vec<Exchange>,
     size: TreeSize,
+    floor: UnixMillis,
 ) -> Result<Vec<LedgerRecord>, QueryError> {
-    let question = question(client, &wanted);
+    let accepted = (floor.0 != 0).then_some(Period { from_ms: floor.0, to_ms: 0 });
+    let question = Question { accepted, ..question(client, &wanted) };
     let options =
         |freshness| QueryOptions { question: question.clone(), freshness, unproven: true, page_size: None };
     let mut answer = match client.query(options(Freshness::StaleOk { max_lag: None })).await {

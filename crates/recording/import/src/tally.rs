@@ -15,7 +15,7 @@ use muniment_core::Suite;
 use muniment_io::state_dir;
 
 use crate::key::Name;
-use crate::undo::{Undo, remove_if_present};
+use crate::undo::{Undo, log_path, remove_if_present};
 
 /// First bytes of the file; the last is the format's version.
 const MAGIC: &[u8; 8] = b"munimp\0\x05";
@@ -31,6 +31,20 @@ const PENDING_MAX: usize = (1 << 16) / 8 * 7;
 const NAME_BYTES: usize = size_of::<Name>();
 
 pub(crate) type Page = [u8; PAGE_BYTES];
+
+/// Empties a stored table that has another mark, without reading its names.
+pub(crate) fn empty_unless_marked(path: &Path, mark: &Name) -> io::Result<()> {
+    let file = state_dir::open(path, OpenOptions::new().read(true).write(true))?;
+    let mut head = [0; HEAD_BYTES];
+    if file.read_exact_at(&mut head, 0).is_ok() && head[8..24] == *mark {
+        return Ok(());
+    }
+
+    // The table goes first: without its undo log, it could open with unfinished changes.
+    file.set_len(0)?;
+    remove_if_present(&log_path(path))?;
+    remove_if_present(&draft_path(path))
+}
 
 /// Maps each name to `N` numbers. A name whose numbers are all 0 is absent.
 pub(crate) struct Tally<const N: usize> {

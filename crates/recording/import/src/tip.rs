@@ -36,7 +36,7 @@ impl Tip {
     /// Reads one leaf, or `None` if the ledger ends before it.
     pub(crate) async fn at(client: &Client, leaf: LeafIndex) -> Result<Option<Self>, Error> {
         let until = Some(TreeSize::after(leaf).next_leaf());
-        let options = ListOptions { from: leaf, until, ..ListOptions::default() };
+        let options = ListOptions { from: leaf, until, with_expired: true, ..ListOptions::default() };
         let found = Box::pin(client.list(options)).try_next().await?;
 
         Ok(found.map(|found| Self { leaf: found.leaf, stub: found.stub }))

@@ -76,7 +76,7 @@ impl Undo {
     }
 }
 
-fn log_path(table_path: &Path) -> PathBuf {
+pub(crate) fn log_path(table_path: &Path) -> PathBuf {
     table_path.with_extension("undo")
 }
 

@@ -317,6 +317,12 @@ pub enum RowFault {
          each row its own ID"
     )]
     OtherPersons,
+    /// A report is so old that the ledger may have deleted an earlier copy.
+    #[error(
+        "is dated before the ledger's floor, so an earlier import of it may be deleted and cannot be recognised; \
+         leave out the rows that are older than `muniment retention status` shows"
+    )]
+    BeforeFloor,
     /// A record's text has the identifier of one of its persons.
     #[error("would record a person's identifier as text; map this field from a source that does not have it")]
     ExposesPerson,

@@ -3,8 +3,11 @@
 //! If a log has exchange IDs, two equal rows are one event. Otherwise each row is a separate event and needs
 //! a unique ID, which the importer generates with a reserved prefix.
 
+use muniment_core::UnixMillis;
 use muniment_core::cells;
 use muniment_core::v1::{AccessExecuted, Leaf, LicenceUsed, Record, record::Body};
+
+use crate::mapping::time::AHEAD_MS;
 
 /// The prefix of an exchange ID that the importer generated.
 pub const GENERATED: &str = "import-row:";
@@ -151,3 +154,9 @@ const NO_ID: &[&str] = &[
     "空",
     "未知",
 ];
+
+/// Whether the ledger could have accepted a report of this time before a floor. A row may be dated a little ahead.
+#[must_use]
+pub const fn may_be_expired(from_ms: u64, floor: UnixMillis) -> bool {
+    floor.0 != 0 && from_ms < floor.0.saturating_add(AHEAD_MS)
+}

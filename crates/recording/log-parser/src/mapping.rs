@@ -14,7 +14,7 @@ mod purpose;
 mod reader;
 mod source;
 mod template;
-mod time;
+pub(crate) mod time;
 mod wrapped;
 mod zeroed;
 

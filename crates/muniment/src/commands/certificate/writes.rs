@@ -77,8 +77,13 @@ pub(super) async fn run(
     })?;
 
     let filter = Some(RecordFilter { submitter: Some(bureau.0), ..RecordFilter::default() });
-    let options =
-        ListOptions { from: LeafIndex(from), filter, page_size: Some(1_000), ..ListOptions::default() };
+    let options = ListOptions {
+        from: LeafIndex(from),
+        filter,
+        page_size: Some(1_000),
+        with_expired: true,
+        ..ListOptions::default()
+    };
     let mut records = Box::pin(client.list(options));
 
     let mut written = 0_u64;

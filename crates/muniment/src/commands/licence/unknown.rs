@@ -22,6 +22,7 @@ use muniment_sharing::Sharing;
 use super::{of_one_owner, sought_issuer};
 use crate::cli::RowsFormat;
 use crate::commands::listing::Listing;
+use crate::commands::retention::note_floor;
 use crate::commands::sharing::open;
 use crate::commands::{period, stale, views};
 use crate::exit::{Exit, Missing};
@@ -112,6 +113,7 @@ pub(super) async fn run(client: &Client, arguments: &UnknownArguments) -> anyhow
     })?;
 
     listed.note_unproven()?;
+    note_floor(client).await?;
     Box::pin(views::print(client, &listed, &sharing.bureaus, arguments.output)).await?;
     console::note(format_args!(
         "{} of {} readable uses name a licence that {} has not recorded. This accuses nobody: a number may be \

@@ -13,6 +13,7 @@ use muniment_reader::{Corrections, Ledger};
 use super::{Listing, sort_key};
 use crate::cli::RowsFormat;
 use crate::commands::period::Period;
+use crate::commands::retention::note_floor;
 use crate::commands::views;
 
 const PAGE_SIZE_MAX: usize = 1_000;
@@ -74,10 +75,13 @@ impl<'a> Selection<'a> {
 
         let wanted = if self.is_by_time { usize::MAX } else { self.limit.saturating_add(1) };
         let page_size = u32::try_from(wanted.min(PAGE_SIZE_MAX)).ok();
-        let filters = self.period.filters(self.options.filter.clone())?;
-        let list =
-            |filter| self.ledger.client.list(ListOptions { filter, page_size, ..self.options.clone() });
-        let mut found = std::pin::pin!(stream::iter(filters.into_iter().map(list)).flatten());
+        let mut lists = Vec::new();
+        for filter in self.period.filters(self.options.filter.clone())? {
+            lists.push(
+                self.ledger.list_unexpired(ListOptions { filter, page_size, ..self.options.clone() }).await?,
+            );
+        }
+        let mut found = Box::pin(stream::iter(lists).flatten());
 
         let mut unclear = 0_u64;
         while let Some(record) = found.try_next().await? {
@@ -107,6 +111,9 @@ impl<'a> Selection<'a> {
             }
         }
 
+        if self.ledger.floor_within(&question).await?.is_some() {
+            note_floor(self.ledger.client).await?;
+        }
         self.note_omissions(&left_out, unclear)?;
         listing.note_unproven()?;
         Ok(listing)

@@ -8,11 +8,11 @@ use anyhow::Context as _;
 use muniment_client::{Answer, QueryOptions};
 use muniment_core::answer::file;
 use muniment_core::v1::Question;
-use muniment_core::{Kind, LeafIndex};
+use muniment_core::{Kind, LeafIndex, UnixMillis};
 use muniment_io::draft::Draft;
 use muniment_reader::search::Plan;
 use muniment_reader::words::extent_of;
-use muniment_reader::{Ledger, Proof};
+use muniment_reader::{Ledger, Proof, floor};
 
 use crate::commands::listing::Listing;
 use crate::output_file::OutputFile;
@@ -25,6 +25,8 @@ pub(super) struct Answers<'a> {
     pub(super) corrections: BTreeSet<LeafIndex>,
     /// The tree size that all answers cover, and who signed them.
     pub(super) extent: String,
+    /// What the floor leaves out.
+    pub(super) omitted: Option<String>,
     pub(super) file: Option<AnswerFile<'a>>,
 }
 
@@ -43,9 +45,15 @@ impl<'a> Answers<'a> {
         is_by_time: bool,
         save: Option<&'a Path>,
     ) -> anyhow::Result<Self> {
-        if save.is_some() {
-            plan.only_question()?;
-        }
+        let floor = ledger.floor_within(&plan.whole).await?.unwrap_or(UnixMillis(0));
+        let (questions, omitted) = if save.is_some() {
+            let (question, omitted) = floor::one_part(plan.only_question()?, floor);
+            (vec![question], omitted)
+        } else {
+            let questions = Vec::from_iter(plan.parts.iter().flat_map(|part| floor::parts(part, floor)));
+            let is_cut = questions != plan.parts;
+            (questions, is_cut.then(|| format!("this is {}", floor::in_words(floor))))
+        };
 
         let mut listing = Listing::new();
         let mut corrections = BTreeSet::new();
@@ -54,7 +62,7 @@ impl<'a> Answers<'a> {
         let mut signers = Vec::new();
         let mut withheld = 0;
 
-        for question in &plan.parts {
+        for question in &questions {
             let mut answer = start(ledger, question).await?;
             size = size.min(answer.verified().checkpoint().checkpoint.body.size.0);
             if let Some(path) = save {
@@ -80,8 +88,8 @@ impl<'a> Answers<'a> {
             signers.extend(new);
         }
         let parts =
-            if plan.parts.len() > 1 { format!(", in {} questions", plan.parts.len()) } else { String::new() };
-        Ok(Self { listing, withheld, corrections, extent: extent_of(size, &signers) + &parts, file })
+            if questions.len() > 1 { format!(", in {} questions", questions.len()) } else { String::new() };
+        Ok(Self { listing, withheld, corrections, extent: extent_of(size, &signers) + &parts, omitted, file })
     }
 }
 

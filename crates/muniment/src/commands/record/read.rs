@@ -5,6 +5,7 @@ use muniment_client::{Client, Error, LedgerRecord, ListOptions, OptionsError, Wa
 use muniment_core::LeafIndex;
 use muniment_findings::Evaluator;
 use muniment_io::{console, utc};
+use muniment_proto::record_filter::RecordName;
 use muniment_reader::{Bureaus, Proof};
 use serde::Serialize;
 use serde_json::to_value;
@@ -17,6 +18,8 @@ use crate::commands::stale;
 use crate::exit::Exit;
 use crate::rows::{csv_line, print_one, row_limit};
 
+const DELETED: &str = "deleted, because it has expired: see `muniment retention status`";
+
 #[derive(Serialize)]
 struct GetJson<'a> {
     #[serde(flatten)]
@@ -26,8 +29,12 @@ struct GetJson<'a> {
 }
 
 pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Result<Exit> {
-    let record = client.get(arguments.record, stale::freshness()).await?;
-    let meaning = Box::pin(views::of_record(client, &record)).await?;
+    let record = match arguments.record {
+        RecordName::Leaf(leaf) => client.get_with_expired(leaf, stale::freshness()).await?,
+        name => client.get(name, stale::freshness()).await?,
+    };
+    let meaning =
+        if record.is_deleted() { None } else { Box::pin(views::of_record(client, &record)).await? };
     let json = view::json(&record)?;
 
     let stub = &record.stub;
@@ -41,11 +48,15 @@ pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Re
         ("occurred at", view::occurred_at(stub)),
         ("flags", none_or(view::flags(stub.verdict).join(" "))),
         ("rules", stub.rules.to_string()),
-        ("record digest", record.record_digest.to_string()),
+        (
+            "record digest",
+            if record.is_deleted() { "deleted".to_owned() } else { record.record_digest.to_string() },
+        ),
         ("proven", proven.unwrap_or_else(|| "not yet: no checkpoint covers it".to_owned())),
     ];
     let meaning = views::describe(meaning.as_ref(), &mut lines);
     let body = match &json.record {
+        serde_json::Value::Null if record.is_deleted() => DELETED.to_owned(),
         serde_json::Value::Null if record.is_withheld() => "withheld".to_owned(),
         serde_json::Value::Null => "written by the ledger".to_owned(),
         body => serde_json::to_string_pretty(body)?,
@@ -53,7 +64,7 @@ pub(super) async fn get(client: &Client, arguments: &GetArguments) -> anyhow::Re
     lines.push(("record", body));
 
     print_one(arguments.output, &lines, &GetJson { record: json, meaning })?;
-    Ok(Exit::Ok)
+    Ok(if record.is_deleted() { Exit::Deleted } else { Exit::Ok })
 }
 
 fn none_or(text: String) -> String {
@@ -103,7 +114,7 @@ pub(super) async fn watch(client: &Client, arguments: &WatchArguments) -> anyhow
     let bureaus = bureaus_for(client, &arguments.filter).await?;
     let filter = arguments.filter.filter(&bureaus)?;
     let options = WatchOptions { from: LeafIndex(arguments.from), filter };
-    let mut watch = std::pin::pin!(client.watch(options));
+    let mut watch = std::pin::pin!(client.watch_with_expired(options));
 
     if arguments.output == RowsFormat::Csv {
         console::result(sheet::head(sheet::COLUMNS))?;

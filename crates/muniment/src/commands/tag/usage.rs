@@ -12,7 +12,7 @@ use muniment_io::{console, now};
 use muniment_reader::act::Consent;
 use muniment_reader::corrections::Corrected;
 use muniment_reader::words::{MAY_BE_DECIDED, flags, kind_name, time};
-use muniment_reader::{Bureaus, Proof};
+use muniment_reader::{Bureaus, Proof, floor};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -101,7 +101,12 @@ pub(super) async fn run(
     }
 
     let counts = usage.counts();
-    let Usage { uses, not_covered: gaps, may_lack_decisions, extent, bureaus, .. } = usage;
+    let Usage { uses, not_covered: gaps, may_lack_decisions, mut extent, bureaus, .. } = usage;
+
+    let before = client.floor(stale::freshness()).await?;
+    if before.0 != 0 && !extent.contains(&floor::in_words(before)) {
+        extent = format!("{extent}; {}", floor::in_words(before));
+    }
 
     if arguments.output == OutputFormat::Json {
         print_sorted(&UsageJson {

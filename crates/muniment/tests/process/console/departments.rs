@@ -148,6 +148,7 @@ impl Scene {
             ("context", json!({}), Common),
             ("members", json!({}), Common),
             ("is-old", json!({}), Common),
+            ("floor", json!({}), Common),
             ("proposals", json!({}), Common),
             ("catalogue", json!({}), Common),
             ("titles", json!({"data_sets": [DATA_SET]}), Common),

@@ -19,6 +19,7 @@ use muniment_evidence::{Options, Tokens, Wanted};
 use muniment_findings::Evaluator;
 use muniment_findings::search::corrected_since;
 use muniment_io::UsageError;
+use muniment_reader::floor;
 use serde::Deserialize;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
@@ -116,6 +117,7 @@ async fn write(console: &Console, request: &Request) -> Result<Exported, Failure
 
     let leaves = Vec::from_iter(request.leaves.iter().copied().map(LeafIndex));
     let corrected;
+    let mut omitted = None;
     let wanted = match request.question.as_deref().map(question).transpose()? {
         Some(question) => {
             let why = "an answer to a question with a tag is never signed: export its records instead";
@@ -123,8 +125,9 @@ async fn write(console: &Console, request: &Request) -> Result<Exported, Failure
                 return Err(UsageError(why.to_owned()).into());
             }
 
-            let options =
-                QueryOptions { question: question.clone(), freshness, unproven: false, page_size: None };
+            let (asked, warning) = floor::one_part(&question, client.floor(freshness).await?);
+            omitted = warning;
+            let options = QueryOptions { question: asked, freshness, unproven: false, page_size: None };
             let answer = client.query(options).await?;
 
             let ledger = console.api.ledger(false);
@@ -145,5 +148,6 @@ async fn write(console: &Console, request: &Request) -> Result<Exported, Failure
         progress: &|_| (),
     };
     let (package, warnings) = Box::pin(muniment_evidence::export(client, wanted, &options)).await?;
+    let warnings = omitted.into_iter().chain(warnings).collect();
     Ok(Exported { file: File::open(&target)?, not_stamped: package.stamp_counts().not_stamped, warnings })
 }

@@ -92,6 +92,8 @@ impl Registry {
             key,
             filter: RecordFilter { submitter: Some(import.submitter.0), kinds, ..RecordFilter::default() },
             needed_kinds: KINDS.into(),
+            // Decisions about licences never expire.
+            floor: UnixMillis(0),
         };
 
         Self { cache, issuers }

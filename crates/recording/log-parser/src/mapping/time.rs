@@ -22,7 +22,7 @@ use crate::fields::scalar_text;
 /// 2000-01-01. An earlier time usually means a wrong unit.
 const LIKELY_FROM_MS: i64 = 946_684_800_000;
 /// How far a log's clock may be ahead of the importer's.
-const AHEAD_MS: u64 = 10 * 60 * 1000;
+pub(crate) const AHEAD_MS: u64 = 10 * 60 * 1000;
 /// Patterns with a zone, besides RFC 3339: with a space before the zone, as web servers write them, without
 /// seconds (ISO 8601), and without the offset's minutes, as PostgreSQL writes them.
 const ZONED: &[&str] = &[

@@ -19,6 +19,8 @@ pub struct Import {
     pub citations: BTreeMap<String, LeafIndex>,
     /// The rules version in force.
     pub rules: RulesVersion,
+    /// The time before which reports are expired, or 0.
+    pub floor: UnixMillis,
     /// The authorisations that rows may cite, by each name of their grantee and their processors.
     pub grants: BTreeMap<String, Held>,
     /// The names and prefixes of the grantors whose authorisations are too many to be in `grants`.
@@ -47,6 +49,7 @@ impl Import {
             submitter,
             citations,
             rules,
+            floor: UnixMillis(0),
             grants,
             unlisted_grantors: Vec::new(),
             ownerless_grants: BTreeMap::new(),

@@ -3,6 +3,7 @@
 //! A row is recognised by its record. That depends on the mapping's sources, on the [`Spelling`] and on the
 //! rules version, so the row is also read with each earlier combination of them.
 
+use muniment_core::retention::can_expire;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
 use muniment_core::{RulesVersion, record};
@@ -94,7 +95,17 @@ impl Rows {
     pub(super) fn row(&self, reading: Reading, number: u64, is_unfinished: bool) -> Row {
         let Reading { record, end, refused_id, formers, uncited, untagged, notes, .. } = reading;
         let at = self.texts.at;
-        let unwritable = uncited
+
+        let may_be_expired = |report: &Record| {
+            event::may_be_expired(report.occurred_at.unwrap_or_default().from_ms, self.import.floor)
+                && record::kind(report).is_some_and(can_expire)
+        };
+        let is_before_floor =
+            may_be_expired(&record) || formers.iter().any(|former| may_be_expired(&former.record));
+
+        let unwritable = is_before_floor
+            .then_some((None, RowFault::BeforeFloor))
+            .or(uncited)
             .or(untagged)
             .map(|(field, fault)| Box::new(RowError { file: self.file.clone(), at, field, fault }));
         Row {

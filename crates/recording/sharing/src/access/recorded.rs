@@ -6,7 +6,6 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Corrected, Question, Record, Side, Time};
 use muniment_core::{BureauNumber, Kind, LeafIndex, Reason, spelling};
-use muniment_proto::record_filter::RecordName;
 use muniment_reader::corrections::repetition_key;
 use muniment_reader::reads::is_permitted;
 use muniment_reader::{Corrections, Ledger, Proof, Source as _};
@@ -64,7 +63,7 @@ impl Sharing<'_> {
 
         let (mut corrections, targets) = self.corrections_and_targets(&ids).await?;
         for leaf in targets {
-            match Box::pin(self.client.get(RecordName::Leaf(leaf), self.freshness)).await {
+            match Box::pin(self.client.get_with_expired(leaf, self.freshness)).await {
                 Err(error) if error.reason() == Some(Reason::NotFound) => {}
                 found => records.push(found?),
             }

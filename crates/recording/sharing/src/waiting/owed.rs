@@ -10,7 +10,7 @@ use muniment_client::LedgerRecord;
 use muniment_core::question::VALUES_MAX;
 use muniment_core::terms::{Field, terms_of};
 use muniment_core::v1::{Outcome, Period, Question};
-use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, record};
+use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Reason, record};
 use muniment_reader::reads::{get_present, of_kinds};
 use muniment_reader::statement::Statement;
 use muniment_reader::{Owners, Parties, Source as _, governance};
@@ -132,7 +132,25 @@ impl Sharing<'_> {
             return Ok(false);
         }
 
-        Ok(self.has_applied_for(grant, bureau).await? || self.has_received(recall, grant, bureau).await?)
+        Ok(self.has_applied_for(grant, bureau).await?
+            || self.has_received(recall, grant, bureau).await?
+            || self.has_counted_rows(grant, bureau).await?)
+    }
+
+    /// The reports of a grant from before the floor may be deleted. The consumer's counter still has their rows.
+    async fn has_counted_rows(&self, grant: &Grant, bureau: BureauNumber) -> Result<bool> {
+        if grant.dossier.first.stub.accepted_at >= self.ledger().floor().await? {
+            return Ok(false);
+        }
+
+        let has_rows = match Box::pin(self.client.authorisation(grant.leaf(), self.freshness)).await {
+            Err(error) if error.reason() == Some(Reason::NotPermitted) => false,
+            state => state?.consumer_rows > 0,
+        };
+
+        // While the grantee had no owner, the grantor's reports counted for it.
+        let grantee = &grant.authorisation.grantee;
+        Ok(has_rows && self.owners().await?.owner_at(grantee, grant.leaf()) == Some(bureau))
     }
 
     async fn has_applied_for(&self, grant: &Grant, bureau: BureauNumber) -> Result<bool> {

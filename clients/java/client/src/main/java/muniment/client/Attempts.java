@@ -268,9 +268,9 @@ final class Attempts {
     Reason reason = refusal.reason();
     mayHaveWritten |= reason.mayHaveWritten;
     last = refusal;
-    boolean isAbsent = reason == Reason.NOT_FOUND && !isWrite;
+    boolean isAbsent = (reason == Reason.NOT_FOUND || reason == Reason.PRUNED) && !isWrite;
     if (isAbsent && cluster.trusted().excludes(connection.member())) {
-      // Nothing proves that something is absent.
+      // Nothing proves that something is absent or deleted.
       isTrustedOnly = true;
     } else if (reason == Reason.BAD_SIGNATURE
         && signsFor(connection)

@@ -77,6 +77,8 @@ public enum Reason {
   INTERNAL(Retry.ELSEWHERE, true),
   /** The object of a conditional decision has changed, or a permit's record was not allowed. */
   CONDITION_FAILED(Retry.NO, false),
+  /** The node has deleted a report that the call could return, because it has expired. */
+  PRUNED(Retry.NO, false),
   /** A reason that is newer than this library. */
   UNKNOWN(Retry.NO, true);
 
