@@ -1,7 +1,7 @@
 //! A node's public interface: gRPC for services and operators, and probes and metrics for its host.
 //!
 //! Owns: access control, request validation, rate limits, deadlines, responses and their headers, receipts
-//! and proofs on demand, scans, queries and watches, and the secondary index.
+//! and proofs on demand, scans, queries and watches, the secondary index, and how far a node may delete reports.
 //!
 //! Guarantees:
 //! - Access is denied by default, and one table grants it.
@@ -10,6 +10,7 @@
 //! - Everything served is checked against its leaf's hash.
 //! - Every buffer is bounded. All reads share one budget of bytes, until their responses are sent.
 //! - NOT_FOUND is returned only after the node has searched everything that the read must see.
+//! - A read that needs a deleted report fails with PRUNED. No answer omits one.
 //!
 //! Must never: write to the store, make a decision that belongs to apply, or put record content into a log, a
 //! metric or a span.
@@ -59,6 +60,7 @@ mod caller_expiry;
 mod cluster_service;
 mod connection_age;
 mod deadline;
+mod deletion;
 mod encode_record;
 mod feed_service;
 mod forward;

@@ -9,8 +9,11 @@ use muniment_core::roster::Roster;
 use muniment_core::{LeafIndex, LogIndex, NodeId, TreeSize, UnixMillis};
 use muniment_peer::{MemberLink, Supervisor};
 use muniment_raft::standalone::Lifecycle;
-use muniment_raft::{Handle, LedgerView, ProvenReceipt, ReadError, ReceiptError, Status, SystemEnvironment};
+use muniment_raft::{
+    Deletion, Handle, LedgerView, ProvenReceipt, ReadError, ReceiptError, Status, SystemEnvironment,
+};
 use muniment_replica::{Following, Replica};
+use muniment_storage::StorageError;
 use tokio::task::JoinHandle;
 
 use crate::refused::{ApiResult, Refused};
@@ -115,6 +118,14 @@ impl Node {
 
     pub(crate) async fn receipt(&self, leaf: LeafIndex) -> Result<ProvenReceipt, ReceiptError> {
         either!(self, node => node.receipt(leaf).await)
+    }
+
+    pub(crate) async fn delete_reports(
+        &self,
+        below: LeafIndex,
+        floor_effective: UnixMillis,
+    ) -> Result<Deletion, StorageError> {
+        either!(self, node => node.delete_reports(below, floor_effective).await)
     }
 
     /// Makes a panic in a task fail the node.

@@ -170,6 +170,7 @@ impl From<ReadError> for Refused {
 impl From<StorageError> for Refused {
     fn from(error: StorageError) -> Self {
         let (reason, message) = match &error {
+            StorageError::Pruned { .. } => return Self::new(Reason::Pruned, error.to_string()),
             // File paths go only to the log, for operators.
             StorageError::Corrupt { .. } => (Reason::Damaged, "this node's copy of it is damaged"),
             StorageError::Io { .. } => (Reason::Damaged, "this node cannot read its copy of it"),

@@ -2,10 +2,10 @@
 
 use http::{HeaderMap, HeaderValue};
 use muniment_core::acts_for::{self, CONSOLE_SYSTEM, HEADER, REFUSAL};
-use muniment_core::{ActsFor, Reason, record, v1};
+use muniment_core::{ActsFor, LeafIndex, Reason, Stub, record, v1};
 use muniment_peer::tls::Role;
 use muniment_proto::field_error::FieldError;
-use muniment_state_machine::{Department, OutOfScope};
+use muniment_state_machine::{Department, Leaves, OutOfScope};
 
 use crate::caller::Caller;
 use crate::read::leaf_reader::LeafReader;
@@ -67,6 +67,9 @@ pub(crate) fn check_write(service: &Service, caller: &Caller, record: &v1::Recor
         }
         Ok(Err(OutOfScope::Reference(field))) => refuse(format!("{body}.{field}"), "is not the caller's own"),
         Ok(Err(OutOfScope::Kind)) => refuse(body, "is for a caller that acts for the whole bureau"),
+        Err(refused) if refused.reason() == Reason::Pruned => {
+            refuse(body, "refers to an expired report, so it is for a caller that acts for the whole bureau")
+        }
         Ok(Err(OutOfScope::Later)) | Err(_) => {
             let detail =
                 "refers to a leaf that this member cannot read yet; check the number, or use another member";
@@ -81,7 +84,26 @@ fn judge(
     record: &v1::Record,
 ) -> ApiResult<Result<(), OutOfScope>> {
     let view = service.node.view()?;
-    let leaves = LeafReader::of_node(&view, &service.index);
+    let leaves = Unexpired(LeafReader::of_node(&view, &service.index));
 
     view.state.read(|state| department.may_write(&leaves, record, state))?
+}
+
+/// Fails at an expired report, since nothing shows any more which department it concerned.
+struct Unexpired<'a>(LeafReader<'a>);
+
+impl Leaves for Unexpired<'_> {
+    type Error = Refused;
+
+    fn stub(&self, leaf: LeafIndex) -> ApiResult<Stub> {
+        self.0.stub(leaf)
+    }
+
+    fn record(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<Option<v1::Record>> {
+        if self.0.is_expired(stub) { Err(self.0.pruned(leaf)) } else { self.0.record(leaf, stub) }
+    }
+
+    fn is_issued_before(&self, used: &v1::LicenceUsed, leaf: LeafIndex) -> ApiResult<bool> {
+        self.0.is_issued_before(used, leaf)
+    }
 }

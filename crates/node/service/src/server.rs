@@ -122,6 +122,7 @@ impl Server {
         let parts = ServiceParts {
             access,
             index: index.clone(),
+            keep_expired: options.keep_expired,
             metrics,
             status_cache: status_cache.clone(),
             restart: RestartCheck::new(&tls, peer.as_ref(), introductions, start_check),
@@ -168,6 +169,7 @@ impl Server {
             spawn(&node, "watching the status", status_cache.run(node.clone(), stopping_seen, on_sample)),
             spawn(&node, "reporting health", report_health(reporter, ready_seen)),
             spawn(&node, "logging writes", service.write_log.clone().run()),
+            spawn(&node, "deleting reports", crate::deletion::follow(Arc::clone(&service))),
         ];
         if node.member().is_ok() {
             tasks.push(spawn(&node, "following bound keys", crate::bindings::follow(Arc::clone(&service))));

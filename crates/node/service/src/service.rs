@@ -13,12 +13,14 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout_at;
 
 use crate::deadline::Deadline;
+use crate::deletion::Progress;
 use crate::ledger_access::LedgerAccess;
 use crate::metrics::Metrics;
 use crate::node::Node;
 use crate::options::ServiceLimits;
 use crate::rate_limit::{IngressRates, StreamSlots};
 use crate::read::receipt_proofs::ReceiptProofs;
+use crate::read::retention::OldestReport;
 use crate::read::secondary_index::SecondaryIndex;
 use crate::refused::{ApiResult, Refused};
 use crate::restart_check::RestartCheck;
@@ -47,6 +49,10 @@ pub(crate) struct Service {
     pub(crate) counts: crate::read::holdings::Counts,
     pub(crate) dossiers: crate::read::dossiers::Dossiers,
     pub(crate) receipt_proofs: ReceiptProofs,
+    pub(crate) keep_expired: bool,
+    /// Locked only to copy or set it.
+    pub(crate) deletion: Mutex<Progress>,
+    pub(crate) oldest_report: OldestReport,
     pub(crate) metrics: Metrics,
     pub(crate) status_cache: StatusCache,
     pub(crate) restart: RestartCheck,
@@ -64,6 +70,7 @@ pub(crate) struct Service {
 pub(crate) struct ServiceParts {
     pub(crate) access: Arc<LedgerAccess>,
     pub(crate) index: SecondaryIndex,
+    pub(crate) keep_expired: bool,
     pub(crate) metrics: Metrics,
     pub(crate) status_cache: StatusCache,
     pub(crate) restart: RestartCheck,
@@ -79,8 +86,17 @@ impl Service {
         limits: ServiceLimits,
         parts: ServiceParts,
     ) -> Arc<Self> {
-        let ServiceParts { access, index, metrics, status_cache, restart, commit, cosigned_view, stopping } =
-            parts;
+        let ServiceParts {
+            access,
+            index,
+            metrics,
+            status_cache,
+            restart,
+            commit,
+            cosigned_view,
+            stopping,
+            ..
+        } = parts;
         let evaluator: Arc<dyn Evaluator> = Arc::new(index.clone());
         if let Ok(member) = node.member() {
             member.set_evaluator(Arc::downgrade(&evaluator));
@@ -91,6 +107,9 @@ impl Service {
             counts: Default::default(),
             dossiers: Default::default(),
             receipt_proofs: ReceiptProofs::default(),
+            keep_expired: parts.keep_expired,
+            deletion: Mutex::default(),
+            oldest_report: OldestReport::default(),
             ledger_id: founding.ledger_id(),
             bureau: access.bureau,
             access,

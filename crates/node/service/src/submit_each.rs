@@ -7,6 +7,8 @@ use muniment_core::Reason;
 use muniment_proto::submission::{Level, SeparateSubmissions, StreamItem};
 use muniment_proto::submitted::SubmittedRecord;
 use muniment_proto::v1;
+use muniment_raft::ReceiptError;
+use muniment_storage::StorageError;
 use tracing::instrument;
 
 use crate::admit::{self, Candidates};
@@ -142,6 +144,8 @@ async fn add_receipts(
                 bytes += proven.text.len();
                 submitted.receipt = proven.text.into();
             }
+            // The duplicate of a deleted report is cosigned like any other leaf.
+            Err(ReceiptError::Storage(StorageError::Pruned { .. })) => {}
             // An error would hide that the record is written. The acknowledgement reports the level reached.
             Err(error) => {
                 tracing::error!(leaf = place.leaf.0, %error, "cannot build the receipt of a record that was just written");

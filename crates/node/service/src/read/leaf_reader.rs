@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use muniment_core::digest::{content_digest, record_digest};
 use muniment_core::leaf::{CheckedLeaf, OpenLeaf, check_each, leaf_terms_digest};
+use muniment_core::retention::is_expired;
+use muniment_core::v1::record::Body as RecordBody;
 use muniment_core::{
     Blind, BureauNumber, Hash, Kind, LeafIndex, LedgerId, Reason, Stub, UnixMillis, v1 as records,
 };
@@ -11,6 +13,7 @@ use muniment_peer::tls::Role;
 use muniment_proto::v1;
 use muniment_raft::LedgerView;
 use muniment_state_machine::{Leaves, may_read_among};
+use muniment_storage::StorageError;
 use prost::Message as _;
 
 use super::secondary_index::{SecondaryIndex, Wanted};
@@ -77,7 +80,8 @@ impl<'a> LeafReader<'a> {
         self.served(leaf, stub, self.body(leaf, stub)?)
     }
 
-    /// As [`Self::stored`] for adjacent leaves, at most `CHUNK_LEAVES`. They are read and hashed together.
+    /// As [`Self::stored`] for adjacent leaves, at most `CHUNK_LEAVES`. They are read and hashed together. A deleted
+    /// one comes as its stub alone.
     pub(crate) fn stored_adjacent(
         &self,
         ledger_id: &LedgerId,
@@ -85,15 +89,23 @@ impl<'a> LeafReader<'a> {
     ) -> ApiResult<impl Iterator<Item = ApiResult<v1::StoredRecord>>> {
         let first = leaves.first().map_or(LeafIndex(0), |(leaf, _)| *leaf);
         let mut contents = Vec::with_capacity(leaves.len());
-        let keep = |blind, bytes: &[u8]| contents.push((blind, bytes.to_vec()));
-        self.view.files.each_record(first..LeafIndex(first.0 + leaves.len() as u64), keep)?;
+        let keep =
+            |body: Option<(Blind, &[u8])>| contents.push(body.map(|(blind, bytes)| (blind, bytes.to_vec())));
+        self.view.files.each_record_or_deleted(first..LeafIndex(first.0 + leaves.len() as u64), keep)?;
 
         let stubs: Vec<_> = leaves.iter().map(|(_, stub)| stub.encode()).collect();
-        let open =
-            stubs.iter().zip(&contents).map(|(stub, (blind, record))| OpenLeaf { stub, blind, record });
+        let open = stubs.iter().zip(&contents).filter_map(|(stub, content)| {
+            content.as_ref().map(|(blind, record)| OpenLeaf { stub, blind, record })
+        });
         let checked = check_each(self.view.state.suite(), ledger_id, &Vec::from_iter(open), Box::new);
+        let mut checked = checked.into_iter();
 
-        Ok(leaves.iter().zip(contents).zip(checked).map(|(((leaf, stub), (blind, bytes)), checked)| {
+        Ok(leaves.iter().zip(contents).map(move |((leaf, stub), content)| {
+            let Some((blind, bytes)) = content else {
+                return Ok(v1::StoredRecord::of_stub(*leaf, stub).deleted());
+            };
+
+            let checked = checked.next().ok_or_else(|| Refused::internal("a leaf was not checked"))?;
             let checked = checked.map_err(|error| unreadable(*leaf, &error.to_string()))?;
             let CheckedLeaf { record, record_digest, terms_digest, .. } = checked;
             self.served(*leaf, stub, Body { blind, bytes, record, record_digest, terms_digest })
@@ -132,7 +144,9 @@ impl<'a> LeafReader<'a> {
         wanted: Wanted<'_>,
         is_match: impl Fn(&Stub, &records::Record) -> bool,
     ) -> ApiResult<Option<LeafIndex>> {
-        let mut range = LeafIndex(0)..self.view.size.next_leaf();
+        let end = self.view.size.next_leaf();
+        let from_ms = wanted.question.accepted.map_or(0, |period| period.from_ms);
+        let mut range = self.first_accepted(LeafIndex(0)..end, UnixMillis(from_ms))?..end;
 
         while range.start < range.end {
             let mut candidates = self.index.candidates(&self.view.files, wanted, range.clone());
@@ -191,7 +205,7 @@ impl<'a> LeafReader<'a> {
         leaf: LeafIndex,
         stub: &Stub,
     ) -> ApiResult<(Blind, Vec<u8>, Option<records::Record>)> {
-        let (blind, bytes) = self.view.files.record(leaf)?;
+        let (blind, bytes) = self.view.files.record(leaf).map_err(|error| self.refusal(error))?;
         let kind = Kind::from_number(stub.kind);
         let kind = kind.ok_or_else(|| unreadable(leaf, "its kind is unknown to this build"))?;
 
@@ -202,6 +216,34 @@ impl<'a> LeafReader<'a> {
             None
         };
         Ok((blind, bytes, record))
+    }
+
+    /// What a leaf's record says, verified against its stub. `None` if the ledger wrote it.
+    pub(crate) fn verified_body(&self, leaf: LeafIndex) -> ApiResult<Option<RecordBody>> {
+        Ok(self.body(leaf, &self.stub(leaf)?)?.record.and_then(|record| record.body))
+    }
+
+    /// Whether the floor covers a leaf. The node may still have its body.
+    pub(crate) fn is_expired(&self, stub: &Stub) -> bool {
+        is_expired(stub, self.view.state.expired_before())
+    }
+
+    /// The error for a failed read of a body.
+    pub(crate) fn refusal(&self, error: StorageError) -> Refused {
+        match error {
+            StorageError::Pruned { leaf } => self.pruned(leaf),
+            other => other.into(),
+        }
+    }
+
+    /// The error for a leaf whose body this node has deleted.
+    pub(crate) fn pruned(&self, leaf: LeafIndex) -> Refused {
+        let floor = self.view.state.expired_before();
+        let message = format!(
+            "the report at leaf {leaf} is deleted: it was accepted before the ledger's floor, {floor} ms since 1970. \
+             Its stub and its proofs remain. For its body, use a node or a backup that keeps expired reports"
+        );
+        Refused::new(Reason::Pruned, message)
     }
 
     /// Reads a leaf's body and verifies it against its stub, so that what is served matches the leaf hash.
@@ -226,6 +268,10 @@ impl Leaves for LeafReader<'_> {
     }
 
     fn record(&self, leaf: LeafIndex, stub: &Stub) -> ApiResult<Option<records::Record>> {
+        // The floor decides, so that all nodes give the same rights however much they have deleted.
+        if self.is_expired(stub) {
+            return Ok(None);
+        }
         Ok(self.body(leaf, stub)?.record.map(|record| *record))
     }
 

@@ -52,6 +52,7 @@ pub(crate) struct Scan {
     caller: Reader,
     filter: RecordFilter,
     decode: bool,
+    with_expired: bool,
 }
 
 /// The records that a scan has found so far.
@@ -83,7 +84,7 @@ pub(crate) async fn list_records(
     let range = identifiers::leaf_range(request.from_leaf, request.until_leaf, pinned)?;
     let from = token.map_or(range.start, |token| token.next.clamp(range.start, range.end));
 
-    let scan = Scan::new(service, call, filter, request.decode);
+    let scan = Scan::new(service, call, filter, request.decode, request.with_expired);
     let until = range.end;
     let size = view.size;
     let limits = ScanLimits { records, bytes: PAGE_BYTES_MAX };
@@ -134,9 +135,22 @@ pub(super) async fn prove_page(
 }
 
 impl Scan {
-    pub(crate) fn new(service: &Service, call: &Call, filter: RecordFilter, decode: bool) -> Self {
+    pub(crate) fn new(
+        service: &Service,
+        call: &Call,
+        filter: RecordFilter,
+        decode: bool,
+        with_expired: bool,
+    ) -> Self {
         let index = service.index.clone();
-        Self { ledger_id: service.ledger_id, index, caller: call.caller.reader(), filter, decode }
+        Self {
+            ledger_id: service.ledger_id,
+            index,
+            caller: call.caller.reader(),
+            filter,
+            decode,
+            with_expired,
+        }
     }
 
     /// Scans on a thread that may wait for the disk.
@@ -177,7 +191,12 @@ impl Scan {
             for matches in stubs.chunk_by(|(one, _), (next, _)| one.0 + 1 == next.0) {
                 let stored = reader.stored_adjacent(&self.ledger_id, matches)?;
                 for record in stored {
-                    if let Some(next) = page.add(record?) {
+                    let record = record?;
+                    if record.deleted && !self.with_expired {
+                        return page.end_at_deleted(&reader, LeafIndex(record.leaf_index));
+                    }
+
+                    if let Some(next) = page.add(record) {
                         return Ok(Scanned { records: page.records, next });
                     }
                 }
@@ -221,6 +240,14 @@ impl Page {
         };
 
         by_count.min(by_bytes).min(CHUNK_LEAVES)
+    }
+
+    /// The caller gets the records before a deleted one, and the error when it asks for more.
+    fn end_at_deleted(self, reader: &LeafReader<'_>, leaf: LeafIndex) -> ApiResult<Scanned> {
+        if self.records.is_empty() {
+            return Err(reader.pruned(leaf).with_sentence("To list the stubs, set `with_expired`"));
+        }
+        Ok(Scanned { records: self.records, next: leaf })
     }
 
     /// Adds a record if it fits. If the page is then complete, it returns the first leaf of the next.

@@ -39,7 +39,10 @@ pub(crate) async fn get_receipt(
     // A call must not wait for its turn with a receipt in memory.
     Lease::current()?.take_turn().await?;
     let ProvenReceipt { mut receipt, mut text, record } =
-        make_receipt(service, leaf, request.trusted_epoch).await?;
+        make_receipt(service, leaf, request.trusted_epoch).await.map_err(|error| match error {
+            ReceiptError::Storage(error) => LeafReader::of_node(&view, &service.index).refusal(error),
+            other => other.into(),
+        })?;
     let own_view = Arc::clone(&view);
     let index = service.index.clone();
     let caller = call.caller.reader();

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use muniment_core::answer::{PAGE_RECORDS_MAX, Statement};
 use muniment_core::checkpoint::Checkpoint;
+use muniment_core::retention::reaches_before;
 use muniment_core::tree::TreeAt;
 use muniment_core::{LeafIndex, Reason, Tree, TreeSize, v1 as evidence};
 use muniment_proto::bounds::RECORDS_BYTES_MAX;
@@ -236,7 +237,14 @@ async fn sign(
             }
             Err(error) => {
                 let remedy = "An unproven query needs no signatures";
-                return Err(Refused::new(Reason::NoQuorum, error.to_string()).with_sentence(remedy));
+                let refused = Refused::new(Reason::NoQuorum, error.to_string()).with_sentence(remedy);
+                if !reaches_before(question, service.node.view()?.state.expired_before()) {
+                    return Err(refused);
+                }
+
+                let cause =
+                    "The question reaches below the floor, where other members may have deleted reports";
+                return Err(refused.with_sentence(cause));
             }
         }
     }

@@ -6,15 +6,17 @@ use std::sync::Arc;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use muniment_core::answer::PAGE_RECORDS_MAX;
-use muniment_core::{LeafIndex, UnixMillis, v1};
+use muniment_core::retention::reaches_before;
+use muniment_core::{LeafIndex, Reason, UnixMillis, v1};
 use muniment_raft::{Evaluator, LedgerView, Matches};
 use muniment_state_machine::Scope;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::leaf_reader::LeafReader;
 use super::list_records::ScanLimits;
+use super::retention::kept_from_ms;
 use super::secondary_index::{SecondaryIndex, Wanted};
-use crate::refused::ApiResult;
+use crate::refused::{ApiResult, Refused};
 
 /// The matches from the start of a range, until the page is full or has taken enough work. It blocks.
 pub(crate) fn search(
@@ -45,6 +47,9 @@ pub(super) fn search_among(
         if to_ms == 0 { range.end } else { reader.first_accepted(start..range.end, UnixMillis(to_ms))? };
 
     let mut candidates = index.candidates(&view.files, Wanted::of(question, scope), start..end);
+    // The index is now chosen, so a later deletion cannot take a candidate away. Reading that one then fails.
+    refuse_deleted(&reader, question, start..end)?;
+
     let mut leaves = Vec::new();
     let mut bytes = 0;
 
@@ -66,6 +71,29 @@ pub(super) fn search_among(
 
     let until = if candidates.until() < end { candidates.until() } else { range.end };
     Ok(Matches { leaves, until })
+}
+
+/// Fails if a range may have had a match that this node has deleted. The index need not know of it any more.
+fn refuse_deleted(
+    reader: &LeafReader<'_>,
+    question: &v1::Question,
+    range: Range<LeafIndex>,
+) -> ApiResult<()> {
+    if range.is_empty() || range.start >= reader.view.files.kept_from() {
+        return Ok(());
+    }
+
+    let kept_from = UnixMillis(kept_from_ms(reader)?);
+    if !reaches_before(question, kept_from) {
+        return Ok(());
+    }
+
+    let floor = reader.view.state.expired_before();
+    let message = format!(
+        "this node has deleted the reports from before {kept_from} ms since 1970, and some may have matched. Ask for \
+         other kinds, or for what was accepted from the ledger's floor on, {floor} ms"
+    );
+    Err(Refused::new(Reason::Pruned, message))
 }
 
 impl Evaluator for SecondaryIndex {

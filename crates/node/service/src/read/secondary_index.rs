@@ -12,6 +12,7 @@ mod contents;
 mod counts;
 mod database;
 mod filter;
+mod generations;
 mod indexer;
 mod keys;
 mod lookup;
@@ -22,6 +23,7 @@ mod rows;
 mod sieves;
 mod span;
 mod spans;
+mod successor;
 mod summary;
 mod tail;
 mod terms;
@@ -224,7 +226,16 @@ impl SecondaryIndex {
         wanted: Wanted<'a>,
         leaves: Range<LeafIndex>,
     ) -> Candidates<'a> {
-        Candidates::new(self.shared.contents().ok(), files, wanted, leaves.start.0..leaves.end.0)
+        // A node that has installed another's files may have reports again whose terms its index lacks.
+        let first_body = files.kept_from().max(leaves.start);
+        let contents = self.shared.contents().ok().filter(|contents| contents.spans.generation <= first_body);
+
+        Candidates::new(contents, files, wanted, leaves.start.0..leaves.end.0)
+    }
+
+    /// Whether the index still has terms of reports that are deleted.
+    pub(crate) fn has_deleted_terms(&self, files: &View) -> bool {
+        self.shared.contents().is_ok_and(|contents| contents.spans.generation < files.kept_from())
     }
 
     /// At which leaves licences were issued.

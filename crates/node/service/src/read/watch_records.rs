@@ -70,7 +70,7 @@ pub(crate) async fn watch_records(
     }
     catch_up_with_checkpoints(service).await;
 
-    let scan = Scan::new(service, call, filter, request.decode);
+    let scan = Scan::new(service, call, filter, request.decode, request.with_expired);
     let (outbox, stream) = outbox(1);
     let lease = Lease::current()?;
     let caller = call.caller.clone();

@@ -182,6 +182,8 @@ impl<'a> Transfer<'a> {
             providers: state.names().synonyms(grantor),
             consumers: state.names().synonyms(self.provider),
             data_sets: vec![self.data_set.clone()],
+            // An expired report does not count, whether or not this node still has it.
+            accepted: Some(records::Period { from_ms: state.expired_before().0, to_ms: 0 }),
             ..Default::default()
         })?;
 

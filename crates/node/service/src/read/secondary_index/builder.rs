@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, TryRecvError};
 use std::time::Duration;
 
+use muniment_core::Reason;
 use muniment_storage::ledger::View;
 
 use super::contents::Contents;
@@ -34,7 +35,7 @@ impl Builder<'_> {
     }
 
     /// Tries each unbuilt span once: children first, and then the newest. Returns whether all succeeded.
-    fn build_all(&self) -> bool {
+    pub(super) fn build_all(&self) -> bool {
         let stored_size = self.contents.stored_size();
         let mut spans = self.contents.spans.unbuilt();
         spans.retain(|span| span.is_block() || span.end <= stored_size);
@@ -72,7 +73,9 @@ impl Builder<'_> {
 
         let block = read_block(&self.contents.spans, &files, span).inspect_err(|refused| {
             let reason = refused.reason();
-            tracing::error!(block = span.first, %reason, "the secondary index cannot read a leaf");
+            if reason != Reason::Pruned {
+                tracing::error!(block = span.first, %reason, "the secondary index cannot read a leaf");
+            }
         });
         self.contents.spans.write_block(&files, &block.ok()?)
     }
@@ -116,7 +119,7 @@ impl Builder<'_> {
         Some(RowKeys { keys, last })
     }
 
-    fn is_running(&self) -> bool {
+    pub(super) fn is_running(&self) -> bool {
         self.running.try_recv() == Err(TryRecvError::Empty)
     }
 }

@@ -1,4 +1,4 @@
-//! The thread that opens the index, keeps it current, and replaces it if it fails.
+//! The thread that opens the index, keeps it current, and replaces it if it fails or reports are deleted.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::Path;
@@ -6,13 +6,14 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
-use muniment_core::TreeSize;
+use muniment_core::{LeafIndex, Reason, TreeSize};
 use muniment_raft::{AlarmCode, LedgerView};
 
 use super::builder::Builder;
 use super::contents::Contents;
 use super::counts::Counts;
 use super::new_leaves::{NewLeaves, PROGRESS_LEAVES, read_stubs};
+use super::successor::Successor;
 use super::{Shared, State, open};
 use crate::node::Node;
 use crate::refused::ApiResult;
@@ -63,13 +64,22 @@ impl Indexer {
     /// Opens a database, and keeps it current until the node stops or the database fails.
     fn serve(&self, dir: &Path) -> Result<(), String> {
         let Some(view) = self.next_view() else { return Ok(()) };
-        let (contents, counts) = open::open(dir, &self.shared, &view)?;
+        let (contents, mut counts) = open::open(dir, &self.shared, &view)?;
         // An old view keeps its objects in memory, and its tables on disk.
         drop(view);
 
-        let contents = Arc::new(contents);
+        let mut contents = Arc::new(contents);
         self.shared.set_state(State::Open(Arc::clone(&contents)));
-        self.follow(&contents, counts);
+
+        while let Some((successor, its_counts)) = self.follow(dir, &contents, counts) {
+            let outdated = std::mem::replace(&mut contents, Arc::new(successor));
+            counts = its_counts;
+            self.shared.set_state(State::Open(Arc::clone(&contents)));
+
+            self.close(outdated);
+            self.remove_others(dir, &[contents.spans.generation]);
+            tracing::info!("replaced the secondary index after a deletion of reports");
+        }
 
         let failure = contents.spans.database.failure().map(str::to_owned);
         let why = failure.as_deref().unwrap_or("the node is stopping");
@@ -90,8 +100,8 @@ impl Indexer {
         None
     }
 
-    /// Indexes new leaves, while another thread builds spans.
-    fn follow(&self, contents: &Contents, counts: Counts) {
+    /// Indexes new leaves, while another thread builds spans. Returns a successor as soon as one is complete.
+    fn follow(&self, dir: &Path, contents: &Contents, counts: Counts) -> Option<(Contents, Counts)> {
         let database = &contents.spans.database;
         let mut leaves = NewLeaves { contents, counts };
 
@@ -104,8 +114,73 @@ impl Indexer {
                 }
             });
 
-            self.work_while(|| database.failure().is_none(), |view| self.step(&mut leaves, view));
-        });
+            loop {
+                let generation = contents.spans.generation;
+                self.index_while(&mut leaves, || self.kept_from().is_none_or(|leaf| leaf == generation));
+                if database.failure().is_some() || self.shared.is_stopping() {
+                    return None;
+                }
+
+                match self.build_successor(dir, &mut leaves) {
+                    Ok(None) => {}
+                    Ok(successor) => return successor,
+                    Err(why) => {
+                        self.raise_replacement_alarm(&why);
+                        self.remove_others(dir, &[generation]);
+
+                        let failed_at = Instant::now();
+                        self.index_while(&mut leaves, || failed_at.elapsed() < REBUILD_PAUSE_MAX);
+                    }
+                }
+            }
+        })
+    }
+
+    /// Indexes new leaves, while another thread builds a database without the deleted reports. A further deletion
+    /// ends that.
+    fn build_successor(
+        &self,
+        root: &Path,
+        leaves: &mut NewLeaves<'_>,
+    ) -> Result<Option<(Contents, Counts)>, String> {
+        let in_service = leaves.contents.spans.generation;
+        let Some(generation) = self.kept_from().filter(|leaf| *leaf != in_service) else { return Ok(None) };
+        self.remove_others(root, &[in_service, generation]);
+
+        std::thread::scope(|scope| {
+            let (keep_running, running) = sync_channel(0);
+            let successor =
+                Successor { root, generation, shared: &self.shared, node: self.node.clone(), running };
+            let building = scope.spawn(|| successor.build());
+
+            let is_wanted = || self.kept_from().is_none_or(|leaf| leaf == generation);
+            self.index_while(leaves, || is_wanted() && !building.is_finished());
+
+            drop(keep_running);
+            building.join().unwrap_or_else(|_| Err("its thread panicked".to_owned()))
+        })
+    }
+
+    /// The generation that the node's files call for, unless the node is recovering.
+    fn kept_from(&self) -> Option<LeafIndex> {
+        self.node.view().ok().map(|view| view.files.kept_from())
+    }
+
+    fn remove_others(&self, dir: &Path, kept: &[LeafIndex]) {
+        if let Err(error) = open::remove_others(dir, kept) {
+            self.raise_replacement_alarm(&format!("cannot remove old files from {}: {error}", dir.display()));
+        }
+    }
+
+    fn raise_replacement_alarm(&self, why: &str) {
+        let text = format!("the secondary index has terms of deleted reports, and cannot be replaced: {why}");
+        self.node.lifecycle().alarm(AlarmCode::IndexFailed, text);
+    }
+
+    /// Indexes new leaves while a condition holds, and the database works.
+    fn index_while(&self, leaves: &mut NewLeaves<'_>, goes_on: impl Fn() -> bool) {
+        let database = &leaves.contents.spans.database;
+        self.work_while(|| database.failure().is_none() && goes_on(), |view| self.step(leaves, view));
     }
 
     /// Does one unit of work, and returns whether more may be left.
@@ -148,6 +223,8 @@ impl Indexer {
                 Ok(true) => continue,
                 Ok(false) => POLL_INTERVAL,
                 Err(_) if !goes_on() => break,
+                // The successor indexes that leaf.
+                Err(refused) if refused.reason() == Reason::Pruned => POLL_INTERVAL,
                 Err(refused) => {
                     let reason = refused.reason();
                     tracing::error!(%reason, "the secondary index cannot read a leaf");

@@ -36,7 +36,8 @@ impl NewLeaves<'_> {
         }
 
         let leaves = LeafIndex(from)..LeafIndex(until);
-        match view.recent.take(leaves.clone()) {
+        // Memory may still have the terms of a deleted report.
+        match view.recent.take(leaves.clone()).filter(|_| leaves.start >= self.contents.spans.generation) {
             Some(recent) => self.add_recent(leaves.start, &recent),
             None => self.add_from_files(&view.files, leaves)?,
         }

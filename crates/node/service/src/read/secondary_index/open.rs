@@ -12,6 +12,7 @@ use super::Shared;
 use super::contents::Contents;
 use super::counts::Counts;
 use super::database::{Database, DatabaseError};
+use super::generations;
 use super::keys::Keys;
 use super::rows::digest_key;
 use super::span::Layout;
@@ -60,15 +61,45 @@ pub(super) fn open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Co
         move_aside(dir, "it was marked for a rebuild").map_err(|error| error.to_string())?;
         std::fs::remove_file(&suspect).map_err(|error| error.to_string())?;
     }
-    remove_partial_snapshots(dir).map_err(|error| error.to_string())?;
 
-    try_open(dir, shared, view).or_else(|doubt| {
-        move_aside(dir, &doubt.to_string()).map_err(|error| error.to_string())?;
-        try_open(dir, shared, view).map_err(|error| error.to_string())
-    })
+    let newest = view.files.kept_from();
+    let oldest = generations::oldest(dir).map_err(|error| error.to_string())?.unwrap_or(newest);
+    let opened = open_generation(dir, oldest, shared, view).or_else(|doubt| {
+        move_aside(dir, &doubt).map_err(|error| error.to_string())?;
+        open_generation(dir, newest, shared, view)
+    })?;
+
+    if newest > LeafIndex(0) {
+        remove_others(dir, &[opened.0.spans.generation, newest]).map_err(|error| error.to_string())?;
+    }
+    Ok(opened)
 }
 
-fn try_open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents, Counts), DatabaseError> {
+/// Opens or creates one database, and checks it against the ledger.
+pub(super) fn open_generation(
+    root: &Path,
+    generation: LeafIndex,
+    shared: &Shared,
+    view: &LedgerView,
+) -> Result<(Contents, Counts), String> {
+    let dir = generations::dir_of(root, generation);
+    remove_partial_snapshots(&dir).map_err(|error| error.to_string())?;
+
+    try_open(&dir, generation, shared, view).map_err(|error| error.to_string())
+}
+
+/// Removes all other databases, even one that was moved aside. They may have terms of deleted reports.
+pub(super) fn remove_others(root: &Path, kept: &[LeafIndex]) -> io::Result<()> {
+    remove_aside(root)?;
+    generations::keep_only(root, kept)
+}
+
+fn try_open(
+    dir: &Path,
+    generation: LeafIndex,
+    shared: &Shared,
+    view: &LedgerView,
+) -> Result<(Contents, Counts), DatabaseError> {
     let database = Database::open(dir, &shared.observers)?;
     claim(&database, shared)?;
 
@@ -81,7 +112,7 @@ fn try_open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Contents,
         .map_err(|error| database.fail(&format!("cannot generate a secret: {error}")))?;
     let keys = Keys { secret: first_value(&database, "secret", secret)? };
 
-    let spans = Spans::new(database, shared.layout, keys, complete_from);
+    let spans = Spans::new(database, shared.layout, keys, generation, complete_from);
     if let Some(watermark) = &watermark {
         check_against_ledger(&spans, watermark, view)?;
     }

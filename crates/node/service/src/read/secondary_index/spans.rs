@@ -10,6 +10,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
+use muniment_core::LeafIndex;
 use muniment_storage::ledger::View;
 use parking_lot::Mutex;
 
@@ -30,6 +31,8 @@ pub(super) struct Spans {
     pub(super) database: Database,
     pub(super) layout: Layout,
     pub(super) keys: Keys,
+    /// Only the reports below this leaf may lack their index terms.
+    pub(super) generation: LeafIndex,
     /// The blocks before this leaf may have been written by release 0.4.0 or earlier.
     complete_from: u64,
     /// The heads that were read since the start.
@@ -83,8 +86,22 @@ impl Head {
 
 /// Where a method returns `None`, the cause is on record: as an unbuilt span, in the database or in the files.
 impl Spans {
-    pub(super) fn new(database: Database, layout: Layout, keys: Keys, complete_from: u64) -> Self {
-        Self { database, layout, keys, complete_from, heads: Mutex::default(), unbuilt: Mutex::default() }
+    pub(super) fn new(
+        database: Database,
+        layout: Layout,
+        keys: Keys,
+        generation: LeafIndex,
+        complete_from: u64,
+    ) -> Self {
+        Self {
+            database,
+            layout,
+            keys,
+            generation,
+            complete_from,
+            heads: Mutex::default(),
+            unbuilt: Mutex::default(),
+        }
     }
 
     /// A block's rows of digests and submissions.

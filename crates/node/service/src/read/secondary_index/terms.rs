@@ -2,12 +2,12 @@
 
 use muniment_core::terms::{Field, Term, terms_of};
 use muniment_core::v1::record::Body;
-use muniment_core::{Kind, LeafIndex, Stub, canonical, v1};
+use muniment_core::{Blind, Kind, LeafIndex, Stub, canonical, v1};
 use muniment_raft::RecentLeaf;
+use muniment_storage::StorageError;
 use muniment_storage::ledger::View;
 use parking_lot::{RwLock, RwLockReadGuard};
 
-use super::keys::Keys;
 use super::postings::Block;
 use super::span::{Layout, Span};
 use super::spans::Spans;
@@ -48,7 +48,7 @@ impl NewestTerms {
         let next = self.block().next();
         let until = size.clamp(next, span.end.min(next + STEP_LEAVES));
         if until > next {
-            read_into(&mut self.0.write(), &spans.keys, files, until)?;
+            read_into(&mut self.0.write(), spans, files, until)?;
         }
 
         if until == span.end {
@@ -83,33 +83,44 @@ pub(super) fn read_block(spans: &Spans, files: &View, span: Span) -> ApiResult<B
     let mut block = Block::at(spans.layout, span.first);
     while block.next() < span.end {
         let until = span.end.min(block.next() + STEP_LEAVES);
-        read_into(&mut block, &spans.keys, files, until)?;
+        read_into(&mut block, spans, files, until)?;
     }
     Ok(block)
 }
 
 /// Adds the leaves up to `until` to a block. After an error, the block ends before the leaf that failed.
-fn read_into(block: &mut Block, keys: &Keys, files: &View, until: u64) -> ApiResult<()> {
+fn read_into(block: &mut Block, spans: &Spans, files: &View, until: u64) -> ApiResult<()> {
     let leaves = LeafIndex(block.next())..LeafIndex(until);
     let stubs = files.stubs(leaves.clone())?;
-    let mut all_decoded = true;
     let mut stubs = stubs.iter();
     let mut record = v1::Record::default();
 
-    let mut add = |bytes: &[u8]| {
-        let stub = Stub::decode(stubs.next()?).ok()?;
-        let kind = Kind::from_number(stub.kind)?;
-        let (terms, occurred_at) = if kind.is_submitted() {
-            canonical::decode_into(&mut record, bytes).ok()?;
-            (indexed_terms(&stub, &record, kind), record.occurred_at)
-        } else {
-            (Vec::new(), None)
+    let mut add = |bytes: Option<&[u8]>| -> ApiResult<()> {
+        let leaf = LeafIndex(block.next());
+        let undecodable = || Refused::internal(format!("cannot decode leaf {leaf}"));
+        let stub = stubs.next().and_then(|stub| Stub::decode(stub).ok()).ok_or_else(undecodable)?;
+        let kind = Kind::from_number(stub.kind).ok_or_else(undecodable)?;
+
+        let (terms, occurred_at) = match bytes {
+            Some(bytes) if kind.is_submitted() => {
+                canonical::decode_into(&mut record, bytes).map_err(|_| undecodable())?;
+                (indexed_terms(&stub, &record, kind), record.occurred_at)
+            }
+            // Searches rely on this generation to have the leaf's terms, so its successor must index it.
+            None if leaf >= spans.generation => return Err(StorageError::Pruned { leaf }.into()),
+            _ => (Vec::new(), None),
         };
 
-        let leaf_keys = keys.of_leaf(block.next(), &stub, kind, terms.into_iter());
-        block.add(&stub, occurred_at.map_or(0, |time| time.end().0), leaf_keys);
-        Some(())
+        let keys = spans.keys.of_leaf(leaf.0, &stub, kind, terms.into_iter());
+        block.add(&stub, occurred_at.map_or(0, |time| time.end().0), keys);
+        Ok(())
     };
-    files.each_record(leaves, |_, bytes| all_decoded = all_decoded && add(bytes).is_some())?;
-    if all_decoded { Ok(()) } else { Err(Refused::internal(format!("cannot decode leaf {}", block.next()))) }
+
+    let mut added = Ok(());
+    files.each_record_or_deleted(leaves, |body: Option<(Blind, &[u8])>| {
+        if added.is_ok() {
+            added = add(body.map(|(_, bytes)| bytes));
+        }
+    })?;
+    added
 }
