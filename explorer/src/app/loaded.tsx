@@ -74,7 +74,7 @@ export function ProblemNotice({ problem, retry }: { problem: Problem; retry?: ()
   const [title, remedy] = useExplanation(problem);
   const text = useText(SHELL_TEXT);
   return (
-    <Notice tone={problem.class === "empty" ? "plain" : "bad"} title={title}>
+    <Notice tone={["empty", "deleted"].includes(problem.class) ? "plain" : "bad"} title={title}>
       <p>{remedy}</p>
       <LoginHelp problem={problem} />
       {problem.class !== "unlisted" && <AdministratorDetail text={problem.message} />}

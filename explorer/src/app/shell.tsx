@@ -12,6 +12,7 @@ import { Fact, Facts, Masthead, Title } from "../ui/layout";
 import { useText, WordingContext } from "../ui/preferences";
 import { Notice, Status } from "../ui/status";
 import { stored } from "../ui/storage";
+import { formatTime } from "../ui/time";
 import { useLoad } from "../ui/use-load";
 import type { Load } from "../ui/use-load";
 import { bureauCode, toHex } from "../verifier";
@@ -109,6 +110,15 @@ function Identity({
   );
 }
 
+/** It is printed too, because a letter or a report without it would seem to cover all years. */
+function FloorNote({ ledger, route }: { ledger: Ledger; route: Route }): JSX.Element | null {
+  const text = useText(SHELL_TEXT);
+  const load = useLoad((signal) => ledger.floor(signal), { key: String(route.visit) });
+
+  if (load.state !== "ready" || load.value === 0n) return null;
+  return <p class="muted">{text.floor(formatTime(Number(load.value)))}</p>;
+}
+
 function OpenLedger({ ledger, route, onSignedOut }: SessionProps & { ledger: Ledger }): JSX.Element {
   const [text, directory] = [useText(SHELL_TEXT), useDirectoryOf(ledger, route.visit)];
   const surroundings = useMemo(
@@ -126,6 +136,7 @@ function OpenLedger({ ledger, route, onSignedOut }: SessionProps & { ledger: Led
         <SurroundingsContext.Provider value={surroundings}>
           <main id="content">
             <Identity ledger={ledger} onSignedOut={onSignedOut} />
+            <FloorNote ledger={ledger} route={route} />
             <Tabs route={route} />
             <WriteHost>
               <Page key={route.visit} route={route} />

@@ -42,6 +42,9 @@ export const SHELL_TEXT = table(
     offlineVerifier: "Download the offline verifier",
     stale: "Reading one node’s own copy",
     staleDetail: "The explorer was started with --stale, so the latest records may be missing.",
+    floor: (time: string) =>
+      `Reports that the ledger accepted before ${time} have expired and are deleted. No list or figure includes them.`,
+    deletedRecords: (leaves: string) => `These records have expired and are deleted: ${leaves}.`,
     noTitles: "Some titles could not be loaded, so their codes are shown.",
     noPage: "No such page",
     noPageDetail: "The address is incomplete or mistyped. Start again from Home.",
@@ -86,6 +89,8 @@ export const SHELL_TEXT = table(
     offlineVerifier: "下载离线验证器",
     stale: "正在读取单个节点的副本",
     staleDetail: "浏览器以 --stale 方式启动，可能缺少最新的记录。",
+    floor: (time) => `账本在 ${time} 之前接收的上报记录已过保存期限，予以删除。列表和数字均不含这些记录。`,
+    deletedRecords: (leaves) => `以下记录已过保存期限，已删除：${leaves}。`,
     noTitles: "部分名称未能加载，以编码代替。",
     noPage: "页面不存在",
     noPageDetail: "地址不完整或有误。请从首页重新开始。",
@@ -115,6 +120,10 @@ export const PROBLEM_TEXT = table(
         "to. Auditors and supervisors may ask anything.",
     ],
     not_found: ["Not in the ledger", "Check the number."],
+    deleted: [
+      "Deleted, because it has expired",
+      "A majority of the bureaus decided to delete reports of this age. Receipts that were saved earlier stay valid.",
+    ],
     empty: ["The ledger has no records yet", "There is nothing to search until a bureau submits one."],
     malformed: ["The request is not valid", "Correct it and try again."],
     tampered: [
@@ -156,6 +165,7 @@ export const PROBLEM_TEXT = table(
         "提交单位，或仅查询本单位作为当事方的授权。审计单位和监督单位不受此限。",
     ],
     not_found: ["账本中没有此内容", "请核对编号。"],
+    deleted: ["已过保存期限，已删除", "经多数单位同意，这一时期的上报记录已删除。此前保存的回执仍然有效。"],
     empty: ["账本尚无记录", "待有单位提交记录后即可查询。"],
     malformed: ["请求无效", "请修改后重试。"],
     tampered: [

@@ -28,6 +28,17 @@ export function kinds(...bodies: NonNullable<LedgerRecord["body"]["case"]>[]): R
   return new Set(bodies.flatMap((body) => KIND_OF_BODY.get(body) ?? []));
 }
 
+/** The kinds whose bodies members may delete under a floor. */
+export const REPORTS = kinds(
+  "accessExecuted",
+  "subjectsListed",
+  "dataDelivered",
+  "deliveryAcknowledged",
+  "licenceUsed",
+  "usageReported",
+  "ledgerRead",
+);
+
 /** The kinds that move data. */
 export const TRANSFERS = kinds("accessExecuted", "dataDelivered");
 

@@ -52,6 +52,12 @@ export function ifNotFound(error: unknown): undefined {
   throw error;
 }
 
+/** The same for a report that is deleted. */
+export function ifDeleted(error: unknown): undefined {
+  if (error instanceof CallError && error.problem.class === "deleted") return undefined;
+  throw error;
+}
+
 /** For `catch` after a search, which finds nothing at all only in an empty ledger. */
 export function notFoundIsEmpty(error: unknown): never {
   ifNotFound(error);
@@ -68,6 +74,7 @@ function fail({ status, headers }: Response, message: string): never {
     throw new CallError({ class: message.startsWith("wrong token") ? "token" : "session", message: "" });
   if (headers.get("content-type") === "application/json") {
     const problem = JSON.parse(message) as Problem;
+    if (problem.reason === "PRUNED") throw new CallError({ ...problem, class: "deleted" });
     const isKnown = Object.hasOwn(PROBLEM_TEXT.en, problem.class);
     throw new CallError(isKnown ? problem : { class: "other", message, recorded: "unknown" });
   }

@@ -76,14 +76,22 @@ export class Ledger {
     return verified(verifyCheckpoint(response.checkpoint, trust), CHECKPOINT_STEPS);
   }
 
-  /** The last `count` leaves of the latest checkpoint, newest first. */
+  /** The time before which reports are expired, or 0. It is the word of the own bureau's member. */
+  async floor(signal: AbortSignal): Promise<bigint> {
+    return BigInt(await callLocal<number>("floor", {}, signal));
+  }
+
+  /** The last `count` leaves of the latest checkpoint, newest first. None is from before the floor. */
   async latest(count: bigint, signal: AbortSignal): Promise<Leaf[]> {
     const untilLeaf = (await this.checkpoint(signal))?.size ?? 0n;
     if (untilLeaf === 0n) return [];
-    const fromLeaf = untilLeaf > count ? untilLeaf - count : 0n;
-    const page = await relay(METHODS.listRecords, { fromLeaf, untilLeaf, ...this.freshness }, signal);
+    const acceptedFromMs = await this.floor(signal);
+    const filter = acceptedFromMs > 0n ? { filter: { acceptedFromMs } } : {};
+    const range = { fromLeaf: untilLeaf > count ? untilLeaf - count : 0n, untilLeaf };
+    const page = await relay(METHODS.listRecords, { ...range, ...filter, ...this.freshness }, signal);
     const trust = await this.trustFor(page.proof ? claimedEpoch(page.proof.checkpoint) : 0n, signal);
     const { leaves } = verified(verifyRecordPage(page, trust), FETCHED_PAGE_STEPS);
+    const fromLeaf = acceptedFromMs > 0n ? untilLeaf - BigInt(leaves.length) : range.fromLeaf;
     const isRange = leaves.every(({ index }, position) => index === fromLeaf + BigInt(position));
     if (!isRange || BigInt(leaves.length) !== untilLeaf - fromLeaf) {
       notAsked(`the records are not leaves ${fromLeaf} to ${untilLeaf - 1n}`, FETCHED_PAGE_STEPS);

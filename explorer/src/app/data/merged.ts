@@ -8,6 +8,7 @@ import { CallError } from "./api";
 import { readBureaus } from "./bureaus";
 import { withCorrections } from "./corrected";
 import type { Reselected } from "./corrected";
+import { withoutExpired } from "./floor";
 import type { Ledger } from "./ledger";
 import { ownQuestions } from "./own-records";
 import type { OwnQuestions } from "./own-records";
@@ -75,7 +76,8 @@ async function askAll(
   options: AskOptions,
   scanned: readonly bigint[],
 ): Promise<Omit<MergedAnswer, "question">> {
-  const [first, ...others] = questions.flatMap(split);
+  const floorMs = await ledger.floor(options.signal);
+  const [first, ...others] = questions.flatMap(split).flatMap((part) => withoutExpired(part, floorMs));
   if (!first) throw new Error("a search has no question");
 
   let [asked, foundBefore] = [0, 0];

@@ -8,15 +8,19 @@ import { Bureau, Fill, Joined, Reference } from "../../ui/inline";
 import { Card, Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Sentence } from "../../ui/sentence";
+import { Notice } from "../../ui/status";
 import { VerifiedMark } from "../../ui/steps";
 import { Paged } from "../../ui/table";
+import { formatTime } from "../../ui/time";
 import { useLoad } from "../../ui/use-load";
+import type { Leaf } from "../../verifier";
 import { callLocal } from "../data/api";
 import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
 import type { Proposal, Proposals } from "../generated/json";
 import { Loaded } from "../loaded";
 
 const PAGE_PROPOSALS = 10;
+const FLOOR_DOCUMENT = /^muniment\/v1\/retention\nbefore (\d+)\n$/;
 
 function Approvals({ of, needed }: { of: Proposal; needed: number }): JSX.Element {
   const text = useText(PROPOSALS_TEXT);
@@ -38,6 +42,18 @@ function Approvals({ of, needed }: { of: Proposal; needed: number }): JSX.Elemen
       </Fact>
     </Facts>
   );
+}
+
+/** The record's fields show a proposed floor only as a number in a document. */
+function FloorWarning({ leaf: { record } }: { leaf: Leaf }): JSX.Element | null {
+  const text = useText(PROPOSALS_TEXT);
+  if (record?.body.case !== "policyAdopted") return null;
+
+  const [, before] = FLOOR_DOCUMENT.exec(new TextDecoder().decode(record.body.value.document)) ?? [];
+  if (before === undefined) return null;
+
+  const title = before === "0" ? text.deletesNothing : text.deletes(formatTime(Number(before)));
+  return <Notice tone="warning" title={title} />;
 }
 
 function ProposalCard({ of, needed }: { of: Proposal; needed: number }): JSX.Element {
@@ -63,6 +79,7 @@ function ProposalCard({ of, needed }: { of: Proposal; needed: number }): JSX.Ele
             <p class="statement">
               <Sentence leaf={leaf} />
             </p>
+            <FloorWarning leaf={leaf} />
             <details>
               <summary>{details}</summary>
               <RecordFields leaf={leaf} />

@@ -9,7 +9,7 @@ import { Download } from "../download";
 
 /** An evidence file holds one question with exact names. Any other search has a file for each part. */
 export function EvidenceFiles({
-  answer: { parts, hasPrefix, narrowed },
+  answer: { question, parts, hasPrefix, narrowed },
 }: {
   answer: MergedAnswer;
 }): JSX.Element {
@@ -20,11 +20,12 @@ export function EvidenceFiles({
       file={() => ({ name: `search-${verifier.checkpoint.size}${suffix}.answer`, content: file() })}
     />
   );
+  const hasManyNames = Math.max(question.providers.length, question.consumers.length) > NAMES_MAX;
   if (parts.length === 1 && !hasPrefix) return button(parts[0], text.download, "");
   return (
     <>
       {parts.length > 1 && (
-        <p>{narrowed ? text.splitOwn(parts.length) : text.split(NAMES_MAX, parts.length)}</p>
+        <p>{hasManyNames && !narrowed ? text.split(NAMES_MAX, parts.length) : text.splitOwn(parts.length)}</p>
       )}
       {hasPrefix && <p>{text.splitPrefix}</p>}
       <div class="actions">

@@ -1,7 +1,10 @@
 import type { ComponentProps, JSX } from "preact";
 
+import { SHELL_TEXT } from "../../text/shell";
 import { LeafTable } from "../../ui/leaf-table";
+import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
+import { ifDeleted } from "../data/api";
 import { useLedger } from "../data/ledger";
 import { Loaded } from "../loaded";
 import { ViewNotes } from "./notes";
@@ -30,8 +33,22 @@ export function ReceiptTable({
   unproven: boolean;
 }): JSX.Element {
   const ledger = useLedger();
+  const text = useText(SHELL_TEXT);
   const load = useLoad((signal) =>
-    Promise.all(indices.map(async (index) => (await ledger.receipt(BigInt(index), signal)).leaf)),
+    Promise.all(indices.map((index) => ledger.receipt(BigInt(index), signal).catch(ifDeleted))),
   );
-  return <Loaded load={load}>{(leaves) => <ViewedTable leaves={leaves} unproven={unproven} />}</Loaded>;
+
+  return (
+    <Loaded load={load}>
+      {(receipts) => {
+        const deleted = indices.filter((_, position) => !receipts[position]);
+        return (
+          <>
+            <ViewedTable leaves={receipts.flatMap((receipt) => receipt?.leaf ?? [])} unproven={unproven} />
+            {deleted.length > 0 && <p class="muted">{text.deletedRecords(deleted.join(", "))}</p>}
+          </>
+        );
+      }}
+    </Loaded>
+  );
 }
