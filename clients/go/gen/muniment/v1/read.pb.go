@@ -62,7 +62,10 @@ type StoredRecord struct {
 	RecordDigest []byte `protobuf:"bytes,12,opt,name=record_digest,json=recordDigest,proto3" json:"record_digest,omitempty"`
 	// The digest of the record's index terms, 32 bytes, if withheld. Otherwise empty, because it can be
 	// computed from `content`.
-	TermsDigest   []byte `protobuf:"bytes,13,opt,name=terms_digest,json=termsDigest,proto3" json:"terms_digest,omitempty"`
+	TermsDigest []byte `protobuf:"bytes,13,opt,name=terms_digest,json=termsDigest,proto3" json:"terms_digest,omitempty"`
+	// Whether this node has deleted the body, which only a request with `with_expired` gets. `withheld` is then
+	// set, and both digests are empty. Accept it only if the stub is expired under the ledger's floor.
+	Deleted       bool `protobuf:"varint,14,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,6 +189,13 @@ func (x *StoredRecord) GetTermsDigest() []byte {
 		return x.TermsDigest
 	}
 	return nil
+}
+
+func (x *StoredRecord) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
 }
 
 // Identifies a record by its submission.
@@ -742,7 +752,10 @@ type ListRecordsRequest struct {
 	PageToken string `protobuf:"bytes,6,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Allows a stale read. If absent, the first page is linearizable. Later pages have the leaves of its tree
 	// size, with the read rights that the node knows by then.
-	StaleOk       *StaleOk `protobuf:"bytes,7,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
+	StaleOk *StaleOk `protobuf:"bytes,7,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
+	// Whether a leaf whose body this node has deleted comes as its stub alone. Otherwise the call fails there with
+	// PRUNED.
+	WithExpired   bool `protobuf:"varint,8,opt,name=with_expired,json=withExpired,proto3" json:"with_expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -824,6 +837,13 @@ func (x *ListRecordsRequest) GetStaleOk() *StaleOk {
 		return x.StaleOk
 	}
 	return nil
+}
+
+func (x *ListRecordsRequest) GetWithExpired() bool {
+	if x != nil {
+		return x.WithExpired
+	}
+	return false
 }
 
 // A page of records.
@@ -920,7 +940,10 @@ type WatchRecordsRequest struct {
 	// Selects the leaves. If absent, all leaves match.
 	Filter *RecordFilter `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
 	// Whether to send the decoded records too.
-	Decode        bool `protobuf:"varint,3,opt,name=decode,proto3" json:"decode,omitempty"`
+	Decode bool `protobuf:"varint,3,opt,name=decode,proto3" json:"decode,omitempty"`
+	// Whether a leaf whose body this node has deleted comes as its stub alone. Otherwise the call fails there with
+	// PRUNED.
+	WithExpired   bool `protobuf:"varint,4,opt,name=with_expired,json=withExpired,proto3" json:"with_expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -972,6 +995,13 @@ func (x *WatchRecordsRequest) GetFilter() *RecordFilter {
 func (x *WatchRecordsRequest) GetDecode() bool {
 	if x != nil {
 		return x.Decode
+	}
+	return false
+}
+
+func (x *WatchRecordsRequest) GetWithExpired() bool {
+	if x != nil {
+		return x.WithExpired
 	}
 	return false
 }
@@ -2252,7 +2282,7 @@ var File_muniment_v1_read_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_read_proto_rawDesc = "" +
 	"\n" +
-	"\x16muniment/v1/read.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\x1a\x17muniment/v1/proof.proto\x1a\x18muniment/v1/record.proto\x1a\x18muniment/v1/submit.proto\x1a\x19muniment/v1/verdict.proto\"\xdb\x03\n" +
+	"\x16muniment/v1/read.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\x1a\x17muniment/v1/proof.proto\x1a\x18muniment/v1/record.proto\x1a\x18muniment/v1/submit.proto\x1a\x19muniment/v1/verdict.proto\"\xf5\x03\n" +
 	"\fStoredRecord\x12\x1d\n" +
 	"\n" +
 	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12\x12\n" +
@@ -2268,7 +2298,8 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	" \x01(\v2\x16.muniment.v1.NewRecordR\acontent\x12+\n" +
 	"\x06record\x18\v \x01(\v2\x13.muniment.v1.RecordR\x06record\x12#\n" +
 	"\rrecord_digest\x18\f \x01(\fR\frecordDigest\x12!\n" +
-	"\fterms_digest\x18\r \x01(\fR\vtermsDigest\"i\n" +
+	"\fterms_digest\x18\r \x01(\fR\vtermsDigest\x12\x18\n" +
+	"\adeleted\x18\x0e \x01(\bR\adeleted\"i\n" +
 	"\x0eSubmissionName\x12\x1c\n" +
 	"\tsubmitter\x18\x01 \x01(\rR\tsubmitter\x12\x1d\n" +
 	"\n" +
@@ -2310,7 +2341,7 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"\x11confidential_only\x18\x06 \x01(\bR\x10confidentialOnly\x12*\n" +
 	"\x11occurred_until_ms\x18\a \x01(\x04R\x0foccurredUntilMsB\f\n" +
 	"\n" +
-	"_submitter\"\x88\x02\n" +
+	"_submitter\"\xab\x02\n" +
 	"\x12ListRecordsRequest\x12\x1b\n" +
 	"\tfrom_leaf\x18\x01 \x01(\x04R\bfromLeaf\x12\x1d\n" +
 	"\n" +
@@ -2320,18 +2351,20 @@ const file_muniment_v1_read_proto_rawDesc = "" +
 	"\tpage_size\x18\x05 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x06 \x01(\tR\tpageToken\x12/\n" +
-	"\bstale_ok\x18\a \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\xf6\x01\n" +
+	"\bstale_ok\x18\a \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\x12!\n" +
+	"\fwith_expired\x18\b \x01(\bR\vwithExpired\"\xf6\x01\n" +
 	"\x13ListRecordsResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x123\n" +
 	"\arecords\x18\x02 \x03(\v2\x19.muniment.v1.StoredRecordR\arecords\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x12\x1f\n" +
 	"\vpinned_size\x18\x04 \x01(\x04R\n" +
 	"pinnedSize\x12,\n" +
-	"\x05proof\x18\x05 \x01(\v2\x16.muniment.v1.PageProofR\x05proof\"}\n" +
+	"\x05proof\x18\x05 \x01(\v2\x16.muniment.v1.PageProofR\x05proof\"\xa0\x01\n" +
 	"\x13WatchRecordsRequest\x12\x1b\n" +
 	"\tfrom_leaf\x18\x01 \x01(\x04R\bfromLeaf\x121\n" +
 	"\x06filter\x18\x02 \x01(\v2\x19.muniment.v1.RecordFilterR\x06filter\x12\x16\n" +
-	"\x06decode\x18\x03 \x01(\bR\x06decode\"\xec\x01\n" +
+	"\x06decode\x18\x03 \x01(\bR\x06decode\x12!\n" +
+	"\fwith_expired\x18\x04 \x01(\bR\vwithExpired\"\xec\x01\n" +
 	"\x14WatchRecordsResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x123\n" +
 	"\arecords\x18\x02 \x03(\v2\x19.muniment.v1.StoredRecordR\arecords\x12\x1b\n" +
