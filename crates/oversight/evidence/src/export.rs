@@ -20,7 +20,6 @@ use muniment_core::v1::Question;
 use muniment_core::{BureauNumber, LeafIndex};
 use muniment_io::UsageError;
 use muniment_proto::header::Freshness;
-use muniment_proto::record_filter::RecordName;
 
 use self::selection::Selection;
 use self::stamps::Stamps;
@@ -194,7 +193,7 @@ async fn select(
             writer.list(Entry::Answer)?;
         }
         Wanted::Leaves(leaves) => {
-            let get = |leaf: &LeafIndex| Box::pin(client.get(RecordName::Leaf(*leaf), options.freshness));
+            let get = |leaf: &LeafIndex| Box::pin(client.get_with_expired(*leaf, options.freshness));
             let mut records = stream::iter(leaves).map(get).buffered(CONCURRENCY);
             while let Some(found) = records.try_next().await? {
                 add(&found)?;

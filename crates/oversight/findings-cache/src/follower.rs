@@ -10,9 +10,11 @@
 //! | What does the evaluator see of the kept records? | `kept` |
 //! | What are a day's results, and what do they depend on? | `judging`, `day_sink` |
 //! | Has the right to read changed, or has a member ignored it? | `rights`, `revealed`, `withheld` |
+//! | What is left of a report before the floor? | `expired` |
 
 mod batch;
 mod day_sink;
+mod expired;
 mod judging;
 mod kept;
 mod reach;
@@ -113,6 +115,7 @@ struct Scene<'a> {
     bureau: BureauNumber,
     reads_all: bool,
     now: UnixMillis,
+    floor: UnixMillis,
     /// Today's names, without any correction, reply or case. A plain record needs no more.
     plain: Context,
 }
@@ -193,15 +196,16 @@ impl Follower {
         let Some(present) = Present::read(ledger).await? else { return Ok(Round::default()) };
 
         let mut memory = self.memory.take().map_or_else(|| self.load(&present), Ok)?;
+        memory.state.check_identity(&present)?;
         memory
             .check_history(ledger, &present)
             .await
             .map_err(|error| error.during(format!("compare {} with the ledger", self.dir)))?;
         memory.apply_governance(&present)?;
 
-        let Present { bureau, audience, now, end, governed, .. } = present;
+        let Present { bureau, audience, now, end, governed, floor, .. } = present;
         let plain = Context::new(governed.owners, Corrections::default(), FollowUp::default());
-        let scene = Scene { ledger, bureau, reads_all: audience.reads_all, now, plain };
+        let scene = Scene { ledger, bureau, reads_all: audience.reads_all, now, floor, plain };
 
         let records_read = end.0 - memory.state.end.0;
         Box::pin(memory.read_until(&scene, end, progress)).await?;
@@ -227,6 +231,7 @@ impl Follower {
     }
 
     fn load(&self, present: &Present) -> Result<Memory> {
+        self.dir.remove_discarded().on_file(format!("clear {}", self.dir))?;
         let rows = if self.is_in_memory { Rows::default() } else { Rows::open(&self.dir.table())? };
 
         let mut memory = Memory::load(rows, present)?;
@@ -288,6 +293,7 @@ impl Memory {
             let mut bytes = 0;
             self.state.end = loop {
                 let Some(page) = pages.try_next().await? else { break end };
+                let page = scene.without_expired(page)?;
                 bytes += page.iter().map(length_of).sum::<usize>();
                 records.extend(page);
 

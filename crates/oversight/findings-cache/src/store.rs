@@ -17,6 +17,7 @@ use std::ops::Range;
 
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_findings::exchanges::{Days, Exchange};
+use muniment_findings::read::with_floor;
 use muniment_findings::reports::{Entry, Uses};
 use muniment_findings::{Audience, AwaitingCase};
 use muniment_reader::{Basis, Bureaus, DAY_MS, Lag, Result};
@@ -41,6 +42,7 @@ pub struct Store {
     files: DayFiles,
     pub(crate) bureaus: Bureaus,
     pub(crate) audience: Audience,
+    floor: UnixMillis,
     lag: Lag,
     notify: Notify,
 }
@@ -72,14 +74,15 @@ impl Store {
     }
 
     pub(crate) fn basis(&self, [records, withheld]: [usize; 2]) -> Basis {
-        Basis {
+        let basis = Basis {
             records,
             withheld,
             complete: true,
             extent: self.lag.in_words(),
             store: Some(self.lag),
             end: Some(LeafIndex(self.lag.tree_size)),
-        }
+        };
+        with_floor(basis, self.floor)
     }
 
     pub(crate) fn cases(&self) -> &[AwaitingCase] {

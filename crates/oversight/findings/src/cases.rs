@@ -169,7 +169,10 @@ impl Evaluator<'_> {
 
         let accused = ground.bureau.0;
         let is_concerned = |found: &LedgerRecord| {
-            self.context.is_named(accused, found) || self.context.may_read(accused, found)
+            // A deleted report no longer shows its parties.
+            found.is_deleted()
+                || self.context.is_named(accused, found)
+                || self.context.may_read(accused, found)
         };
         if let Some(other) = records.iter().find(|found| !is_concerned(found)) {
             let leaf = other.leaf;

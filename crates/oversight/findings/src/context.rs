@@ -14,6 +14,7 @@
 //! | Can the bureau concerned read it? | `readers` |
 //! | Has that bureau answered? | `answered` |
 //! | If the caller is a department, does it concern a sibling? | `department` |
+//! | Has it expired, or may its other half have? | `expiry` |
 
 mod answered;
 mod closings;
@@ -21,6 +22,7 @@ mod counting;
 mod cover;
 mod decided;
 mod department;
+mod expiry;
 mod judge;
 mod needs;
 mod notice;
@@ -74,6 +76,8 @@ pub struct Context {
     pub(crate) upgraded_at: Option<UnixMillis>,
     /// The caller, if it is a department.
     pub(crate) department: Option<Department>,
+    /// Reports that were accepted before this time have expired.
+    pub(crate) floor: UnixMillis,
 }
 
 impl Context {
@@ -92,6 +96,7 @@ impl Context {
             catalogue_changes: BTreeSet::new(),
             upgraded_at: None,
             department: None,
+            floor: UnixMillis(0),
         }
     }
 

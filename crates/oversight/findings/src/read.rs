@@ -17,11 +17,12 @@ use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis};
+use muniment_reader::corrections::Correction;
 use muniment_reader::corrections::copies::{MISUSE, is_forgotten_misuse};
 use muniment_reader::governance::Governed;
 use muniment_reader::reads::{CONCURRENCY, days, from_day_of, get_each, is_permitted, of_kinds, scan_until};
 use muniment_reader::{
-    Basis, Bureaus, Corrections, Directory, Error, Result, Source, Spool, Spooled, Visit, governance,
+    Basis, Bureaus, Corrections, Directory, Error, Result, Source, Spool, Spooled, Visit, floor, governance,
 };
 use muniment_state_machine::Department;
 
@@ -105,6 +106,7 @@ impl<'a> Evaluator<'a> {
         let submitters = submitter.iter().map(|bureau| bureau.0).collect();
         let question = Question { submitters, accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
         let (corrections, basis) = Corrections::scan(source, &question, None).await?;
+        let floor = source.floor().await?;
         let Governed { owners, bureaus, supervisors, upgraded_at, .. } = match source.directory().await? {
             Directory::Roster(roster) => governance::proven(source, &roster, basis.end).await?,
             Directory::Stated(parties, bureaus) => governance::unproven(source, parties, bureaus).await?,
@@ -134,8 +136,13 @@ impl<'a> Evaluator<'a> {
             source,
             known: None,
             bureaus,
-            basis,
-            context: Context { upgraded_at, department, ..Context::new(owners, corrections, follow_up) },
+            basis: with_floor(basis, floor),
+            context: Context {
+                upgraded_at,
+                department,
+                floor,
+                ..Context::new(owners, corrections, follow_up)
+            },
             corrections: question,
             now,
             paired: Paired::default(),
@@ -212,6 +219,15 @@ impl<'a> Evaluator<'a> {
             .filter(|(leaf, submitter)| self.context.follow_up.may_be_about(**leaf, submitter.0));
         let records = self.get_all(wanted.map(|(leaf, _)| *leaf).collect::<Vec<_>>()).await?;
         self.views(&records).await
+    }
+
+    /// Whether a record is a report whose other half may have expired.
+    #[must_use]
+    pub fn may_lack_half(&self, found: &LedgerRecord) -> bool {
+        let corrected = self.corrections().of(found).filter_map(Correction::new_start);
+        let earliest = corrected.fold(found.stub.occurred_at.min(found.stub.accepted_at), UnixMillis::min);
+
+        sort_of_report(found.stub.kind).is_some_and(|sort| self.context.may_lack_half(earliest, sort == 1))
     }
 
     /// The corrections that were read.
@@ -364,7 +380,7 @@ impl<'a> Evaluator<'a> {
             is_permitted(scan_until(source, reports(other, granted_at), end, &mut add).await)?;
         }
 
-        let recount = counting.finish(context);
+        let recount = counting.finish(granted_at, context);
         context.recounts.insert(grant, recount);
         Ok(())
     }
@@ -379,6 +395,15 @@ impl<'a> Evaluator<'a> {
         get_each(self.source, leaves.into_iter().collect(), &mut add).await?;
         Ok(records)
     }
+}
+
+/// Makes a basis say that expired reports are left out, if the ledger has a floor.
+#[must_use]
+pub fn with_floor(basis: Basis, floor: UnixMillis) -> Basis {
+    if floor.0 == 0 {
+        return basis;
+    }
+    Basis { extent: format!("{}; {}", basis.extent, floor::in_words(floor)), ..basis }
 }
 
 /// Asks a member about each closing that is withheld.

@@ -52,6 +52,8 @@ pub(crate) struct Overrun {
 #[derive(Debug, Default)]
 pub(crate) struct Recount {
     pub(crate) excesses: BTreeMap<LeafIndex, Excess>,
+    /// Whether expired reports may be missing. Its totals are then too low, so it can confirm an excess but clear none.
+    pub(crate) is_partial: bool,
 }
 
 impl Recount {
@@ -62,7 +64,7 @@ impl Recount {
 
         let reports = versions.chunk_by(|one, next| one.entry.report == next.entry.report);
         let excesses = reports.filter_map(|report| Some((report[0].entry.report, balance.excess(report)?)));
-        Self { excesses: excesses.collect() }
+        Self { excesses: excesses.collect(), is_partial: false }
     }
 }
 

@@ -67,6 +67,13 @@ impl Replying {
             leaves.iter().partition(|leaf| evaluator.case(**leaf).is_ok());
         let records = evaluator.get_all(leaves).await?;
 
+        if let Some(LedgerRecord { leaf, .. }) = records.iter().find(|found| found.is_deleted()) {
+            let what = format!(
+                "leaf {leaf} has expired and is deleted, so it has no finding: reply only to a case about it"
+            );
+            return Err(Refusal::new(RefusalCode::NoFinding, &[*leaf], what).into());
+        }
+
         let mut drafts = Vec::new();
         for case in cases {
             drafts.extend(Box::pin(self.to_case(evaluator, case, selection)).await?);

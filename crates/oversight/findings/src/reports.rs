@@ -59,8 +59,8 @@ fn cannot_tell<'a>(periods: impl IntoIterator<Item = &'a Totals>) -> Option<Stri
     let count: usize = periods.into_iter().map(|totals| totals.all.of(Status::CannotTell)).sum();
     (count > 0).then(|| {
         format!(
-            "the other half of {count} exchanges may be among the records that are withheld from you: ask an auditor, or have \
-             your parties assigned to your bureau with `muniment party add`"
+            "the other half of {count} exchanges may be among the records that are withheld from you or have expired: ask \
+             an auditor, or have your parties assigned to your bureau with `muniment party add`"
         )
     })
 }

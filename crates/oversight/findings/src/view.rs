@@ -61,7 +61,7 @@ pub enum Remark {
     NotRechecked,
     /// A correction names no field that can be corrected, or its value does not fit.
     NotUnderstood,
-    /// The caller may not read the reports that count against the quota, or the citation was corrected.
+    /// The reports that count against the quota are withheld or have expired, or the citation was corrected.
     NotRecounted,
     /// The record has flag A09, but its submitter's reports stay within its quotas.
     NotConfirmedByRecount,

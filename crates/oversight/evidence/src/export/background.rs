@@ -11,7 +11,6 @@ use muniment_core::terms::cited;
 use muniment_core::v1::record::Body;
 use muniment_core::{Kind, LeafIndex, Reason};
 use muniment_findings::{Evaluator, Finding, View};
-use muniment_proto::record_filter::RecordName;
 use muniment_reader::{Ledger, Proof};
 
 use super::{CONCURRENCY, Options};
@@ -34,6 +33,8 @@ pub(super) struct Background {
     pub(super) corrected: Vec<LedgerRecord>,
     /// Whether a record that the exporter may not read could give a finding another state.
     pub(super) is_uncertain: bool,
+    /// Whether a record that belongs to it is deleted, or may have expired.
+    pub(super) lacks_expired: bool,
 }
 
 /// Whether a record can have a background.
@@ -56,7 +57,10 @@ pub(super) async fn read(
 
     let views = evaluator.views(subjects).await?;
     let mut links: BTreeSet<Link> = subjects.iter().flat_map(named_in_case).collect();
+    let mut lacks_expired = false;
     for (report, view) in subjects.iter().zip(&views).filter(|(_, view)| view.is_in_question()) {
+        lacks_expired |= evaluator.other_half(report.leaf).is_none() && evaluator.may_lack_half(report);
+
         links.extend(evaluator.other_half(report.leaf).map(Link::Record));
         links.extend(evaluator.linked_copies(report.leaf).map(Link::Record));
         links.extend(paperwork(report, view));
@@ -66,7 +70,8 @@ pub(super) async fn read(
     let mut records = Vec::new();
     while !links.is_empty() {
         links.retain(|link| followed.insert(*link));
-        let fetched = fetch(client, options, links).await?;
+        let mut fetched = fetch(client, options, links).await?;
+        lacks_expired |= fetched.extract_if(.., |found| found.is_deleted()).count() > 0;
 
         links = fetched.iter().filter_map(rests_on).collect();
         records.extend(fetched);
@@ -79,7 +84,7 @@ pub(super) async fn read(
         Cow::Owned(corrected) => Some(corrected),
         Cow::Borrowed(_) => None,
     });
-    Ok(Background { records, corrected: corrected.collect(), is_uncertain })
+    Ok(Background { records, corrected: corrected.collect(), is_uncertain, lacks_expired })
 }
 
 /// The records of a case, or the case of a closing.
@@ -117,7 +122,7 @@ async fn fetch(client: &Client, options: &Options<'_>, links: BTreeSet<Link>) ->
     let freshness = options.freshness;
     let get = |link: Link| async move {
         let (Link::Record(leaf) | Link::Cited(leaf)) = link;
-        (link, Box::pin(client.get(RecordName::Leaf(leaf), freshness)).await)
+        (link, Box::pin(client.get_with_expired(leaf, freshness)).await)
     };
 
     let mut responses = stream::iter(links).map(get).buffered(CONCURRENCY);

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muniment_client::Client;
+use muniment_client::{Client, LedgerRecord};
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis};
 use muniment_findings::Evaluator;
+use muniment_reader::reads::get_each;
 use muniment_reader::{Ledger, Proof};
 
 use super::Options;
@@ -18,6 +19,8 @@ pub(super) struct FollowUp {
     pub(super) leaves: BTreeMap<LeafIndex, (BureauNumber, LeafIndex)>,
     /// The targets of the replies for all. A verifier needs only their stubs, which name the submitter.
     pub(super) targets: BTreeMap<LeafIndex, BureauNumber>,
+    /// Whether such a target is deleted. It then has no receipt.
+    pub(super) lacks_target: bool,
 }
 
 impl FollowUp {
@@ -59,6 +62,13 @@ impl FollowUp {
                 }
             }
         }
+
+        let targets = found.targets.keys().copied().collect();
+        let mut drop_deleted = |target: &LedgerRecord| {
+            found.lacks_target |= target.is_deleted() && found.targets.remove(&target.leaf).is_some();
+            Ok(())
+        };
+        get_each(&ledger, targets, &mut drop_deleted).await?;
 
         found.leaves.retain(|leaf, _| !selected.contains_key(leaf));
         Ok(found)

@@ -23,6 +23,8 @@ use crate::package::parties::parties;
 
 /// The receipts that a full package keeps free for names.
 const NAMES_ROOM: usize = 2_000;
+const LACKS_EXPIRED: &str = "the package may lack related reports, which have expired: name the leaves of those that \
+    your member still has, or export from a backup";
 const CHANGES: [Kind; 4] = [
     Kind::AuthorisationAmended,
     Kind::AuthorisationSuspended,
@@ -42,6 +44,8 @@ pub(super) struct Selection {
     subjects: Vec<LedgerRecord>,
     /// Whether the exporter may be unable to read a decision about one of them.
     is_uncertain: bool,
+    /// Whether a report that belongs beside them is deleted, or may have expired.
+    lacks_expired: bool,
     licences: Licences,
     corrected_left_out: usize,
     /// The leaves whose bodies are left out.
@@ -57,6 +61,13 @@ pub(super) struct Selection {
 impl Selection {
     /// Adds a record that the user selected.
     pub(super) fn select(&mut self, found: &LedgerRecord) -> Result<(), UsageError> {
+        if found.is_deleted() {
+            return Err(UsageError(format!(
+                "leaf {} has expired and is deleted, so it has no new receipt: use an earlier package, or export from a backup",
+                found.leaf
+            )));
+        }
+
         self.cited.extend(found.record.as_ref().and_then(cited));
         if let Some(content) = found.record.as_ref().and_then(repetition_key) {
             self.by_content.entry(content).or_insert(found.leaf);
@@ -99,6 +110,7 @@ impl Selection {
                 background => background?,
             };
             self.is_uncertain |= background.is_uncertain;
+            self.lacks_expired |= background.lacks_expired;
             for corrected in &background.corrected {
                 self.add(corrected);
             }
@@ -163,6 +175,7 @@ impl Selection {
             None => FollowUp::default(),
         };
         follow_up.leaves.into_iter().for_each(|(leaf, (submitter, root))| related.add(leaf, submitter, root));
+        self.lacks_expired |= follow_up.lacks_target;
         for (leaf, submitter) in follow_up.targets {
             if !self.leaves.contains_key(&leaf) && related.origin(leaf).is_none() {
                 self.stubs_only.insert(leaf);
@@ -188,7 +201,8 @@ impl Selection {
         let uncertain = self
             .is_uncertain
             .then(|| format!("the package may lack decisions about its findings: {MAY_BE_DECIDED}"));
-        Ok([lacking, cut, corrected, uncertain].into_iter().flatten().collect())
+        let expired = self.lacks_expired.then(|| LACKS_EXPIRED.to_owned());
+        Ok([lacking, cut, corrected, uncertain, expired].into_iter().flatten().collect())
     }
 
     /// The corrected copies of selected reports that are not selected themselves, by leaf and submitter, each

@@ -19,6 +19,7 @@ use muniment_reader::{DAY_MS, Party, Result};
 
 use self::pairs::{Half, Slot};
 use super::Scene;
+use super::expired::as_deleted;
 use super::kept::OTHER_KINDS;
 use super::reach::{Reach, Reaches, Since, Topic};
 use super::rows::Shelf;
@@ -204,7 +205,9 @@ impl Batch<'_> {
         }
 
         let mut add = |found: &LedgerRecord| {
-            records.insert(found.leaf, self.memory.as_first_read(found)?);
+            let is_expired = self.scene.is_expired(found)?;
+            let shown = if is_expired { as_deleted(found) } else { self.memory.as_first_read(found)? };
+            records.insert(found.leaf, shown);
             Ok(())
         };
         get_each(self.scene.ledger, unknown, &mut add).await?;
@@ -221,6 +224,7 @@ impl Batch<'_> {
         self.read_told_closings().await?;
         Box::pin(self.keep_named()).await?;
         self.unfold().await?;
+        Box::pin(self.memory.keep_expired_of_cases(self.scene, self.records)).await?;
 
         let Self { memory, pending, .. } = self;
         for ((sign, hour), counts) in pending.counts {

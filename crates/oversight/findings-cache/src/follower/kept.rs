@@ -144,8 +144,13 @@ impl Source for Kept<'_> {
     }
 
     fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, Result<LedgerRecord>> {
-        let known = self.rows().record(leaf).transpose();
+        let of_case = self.rows().get(&Shelf::OfCases.key(&[leaf.0])).transpose();
+        let known = of_case.or_else(|| self.rows().record(leaf).transpose());
         known.map_or_else(|| self.scene.ledger.get(leaf), |found| ready(found).boxed())
+    }
+
+    fn floor(&self) -> BoxFuture<'_, Result<UnixMillis>> {
+        ready(Ok(self.scene.floor)).boxed()
     }
 
     fn check(&self, request: CheckAccessRequest) -> BoxFuture<'_, Result<Option<CheckAccessResponse>>> {

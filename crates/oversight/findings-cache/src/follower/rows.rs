@@ -66,6 +66,8 @@ pub(super) enum Shelf {
     Withheld,
     /// Part, leaf: a record that has become readable, and is still counted as withheld.
     Revealed,
+    /// Leaf: an expired report that a case names, as the member had it.
+    OfCases,
 }
 
 impl Shelf {

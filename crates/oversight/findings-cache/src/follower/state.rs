@@ -71,10 +71,8 @@ impl Memory {
             rights: Rights::of(present, present.end),
             ..State::default()
         };
-        let state = rows.get(&Shelf::State.key(&[]))?.unwrap_or_else(new);
-        if state.identity != present.identity {
-            return Err(Error::Unusable(format!("it was made for {}", state.identity)));
-        }
+        let state: State = rows.get(&Shelf::State.key(&[]))?.unwrap_or_else(new);
+        state.check_identity(present)?;
 
         let mut names = BTreeMap::new();
         rows.scan(&Shelf::Names.key(&[]), |(text, name)| {
@@ -106,6 +104,16 @@ impl Memory {
 }
 
 impl State {
+    pub(super) fn check_identity(&self, present: &Present) -> Result<()> {
+        if self.identity != present.identity {
+            return Err(Error::Unusable(format!(
+                "it was made for {}, and this is {}",
+                self.identity, present.identity
+            )));
+        }
+        Ok(())
+    }
+
     /// Makes it part of the next commit of the rows.
     pub(super) fn put(&self, rows: &mut Rows) {
         rows.put(Shelf::State.key(&[]), self);

@@ -21,6 +21,7 @@ const READERS_LOCK: &str = "readers.lock";
 const HEAD: &str = "HEAD";
 const DAYS: &str = "days";
 const TABLE: &str = "table";
+const DISCARDED: &str = "discarded";
 /// A reader creates this file to end the follower's pause.
 const WANTED: &str = "wanted";
 
@@ -136,6 +137,11 @@ impl StoreDir {
         self.day_files()?.difference(&kept).try_for_each(|file| unless_gone(fs::remove_file(file)))
     }
 
+    /// Removes what an interrupted [`Self::clear`] has left. It may have expired reports.
+    pub(crate) fn remove_discarded(&self) -> io::Result<()> {
+        unless_gone(fs::remove_dir_all(self.0.join(DISCARDED)))
+    }
+
     /// Removes all content, beginning with what readers start from.
     pub(crate) fn clear(&self) -> io::Result<()> {
         unless_gone(fs::remove_file(self.head()))?;
@@ -143,10 +149,9 @@ impl StoreDir {
         unless_gone(fs::remove_dir_all(self.0.join(DAYS)))?;
 
         // Half of a table could pass for a whole one, so it is moved away first.
-        let discarded = self.0.join("discarded");
-        unless_gone(fs::remove_dir_all(&discarded))?;
-        unless_gone(fs::rename(self.table(), &discarded))?;
-        unless_gone(fs::remove_dir_all(&discarded))
+        self.remove_discarded()?;
+        unless_gone(fs::rename(self.table(), self.0.join(DISCARDED)))?;
+        self.remove_discarded()
     }
 }
 

@@ -10,7 +10,7 @@ use muniment_core::checkpoint::Checkpoint;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{ActsFor, BureauNumber, Kind, LeafIndex, TreeSize, UnixMillis};
 use muniment_findings::Audience;
-use muniment_io::UsageError;
+use muniment_io::{UsageError, utc};
 use muniment_reader::governance::Governed;
 use muniment_reader::reads::of_kinds;
 use muniment_reader::{Basis, Directory, Error, Ledger, Result, Source, governance};
@@ -18,7 +18,7 @@ use muniment_reader::{Basis, Directory, Error, Ledger, Result, Source, governanc
 use crate::unanswered;
 
 /// Raise this when the files or the rules of findings change within a release.
-const FORMAT: u32 = 4;
+const FORMAT: u32 = 5;
 const PAGE_SIZE: u16 = 1_000;
 /// How many pages are fetched and verified while earlier ones are taken in.
 const PAGES_AHEAD: usize = 16;
@@ -34,7 +34,7 @@ pub trait Followed: Source {
     /// Fails unless such a checkpoint is part of the ledger's history.
     fn confirm<'a>(&'a self, checkpoint: &'a str) -> BoxFuture<'a, Result<()>>;
 
-    /// Every leaf of a range that is not empty, in order and proven.
+    /// Every leaf of a range that is not empty, in order and proven. A deleted report comes as its stub.
     fn leaves(&self, range: Range<LeafIndex>) -> BoxStream<'_, Result<Vec<LedgerRecord>>>;
 }
 
@@ -60,6 +60,7 @@ impl Followed for Ledger<'_> {
             from: range.start,
             until: Some(range.end),
             page_size: Some(PAGE_SIZE.into()),
+            with_expired: true,
             ..ListOptions::default()
         };
         let proven = self.client.list_readable(options).map(|found| {
@@ -102,6 +103,8 @@ pub struct Present {
     pub end: LeafIndex,
     /// The names and roles before `end`.
     pub governed: Governed,
+    /// Reports that were accepted before this time have expired. It is 0 without a floor.
+    pub floor: UnixMillis,
 }
 
 impl Present {
@@ -135,13 +138,17 @@ impl Present {
         let release = env!("CARGO_PKG_VERSION");
         let acts_for = ledger.acts_for().cloned();
         let scope = acts_for.as_ref().map(|scope| format!(", acting for {scope}")).unwrap_or_default();
+
+        // A store from before the floor moved has expired reports. So nobody reads it, and its follower rebuilds it.
+        let floor = ledger.floor().await?;
+        let since = if floor.0 == 0 { String::new() } else { format!(", with reports from {}", utc(floor)) };
         let identity = format!(
-            "bureau {bureau} of ledger {}{scope}, release {release}, format {FORMAT}",
+            "bureau {bureau} of ledger {}{scope}{since}, release {release}, format {FORMAT}",
             ledger.ledger_id()
         );
 
         let audience = Audience::of(ledger, &governed.bureaus);
-        Ok(Some(Self { identity, bureau, acts_for, audience, now, end, governed }))
+        Ok(Some(Self { identity, bureau, acts_for, audience, now, end, governed, floor }))
     }
 
     /// Whether the caller acts and reads under a name.
@@ -158,6 +165,7 @@ async fn proven_size(ledger: &dyn Followed, probe: Question) -> Result<Basis> {
         return Ok(basis);
     }
 
-    let in_1970 = Question { accepted: Some(Period { from_ms: 0, to_ms: 1 }), ..Question::default() };
+    let in_1970 =
+        Question { accepted: Some(Period { from_ms: 0, to_ms: 1 }), ..of_kinds(&[Kind::Corrected]) };
     ledger.scan(in_1970, &mut |_| Ok(())).await
 }

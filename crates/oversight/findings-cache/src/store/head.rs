@@ -17,7 +17,7 @@ use crate::unanswered;
 const BYTES_MAX: usize = 256 << 20;
 
 pub(crate) struct Head {
-    /// The release, the ledger, the bureau and any scope. It comes first in every format.
+    /// The release, the ledger, the bureau, and any scope and floor. It comes first in every format.
     pub(crate) identity: String,
     /// A checkpoint that covers all leaves before `end`.
     pub(crate) checkpoint: String,

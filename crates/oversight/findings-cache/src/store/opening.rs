@@ -75,6 +75,7 @@ impl Store {
             files,
             bureaus: present.governed.bureaus,
             audience: present.audience,
+            floor: present.floor,
             lag,
             notify,
         }))

@@ -20,6 +20,8 @@ impl Context {
         for found in case.about.iter().filter_map(|leaf| records.get(leaf)) {
             if self.is_own_dispute(case.supervisor, accused.0, found) {
                 effect.void_for.push(found.leaf);
+            } else if found.is_deleted() {
+                effect.deleted.push(found.leaf);
             } else if case.decided().is_some() {
                 match self.latest_closed(&case, found).filter(|latest| *latest != case.leaf) {
                     Some(later) => effect.replaced.entry(later).or_default().push(found.leaf),

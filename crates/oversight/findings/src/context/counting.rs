@@ -95,13 +95,17 @@ impl Counting {
         self.parallel.keys().copied()
     }
 
-    /// The rows under those grants must have been totalled.
-    pub(crate) fn finish(self, context: &Context) -> Recount {
+    /// The rows under those grants must have been totalled. `granted_at` is when the ledger accepted its own.
+    pub(crate) fn finish(self, granted_at: UnixMillis, context: &Context) -> Recount {
+        let others = self.parallel_grants().filter_map(|leaf| context.grants.known.get(&leaf)?.as_ref());
+        let others_at = others.filter(|grant| grant.has_quota()).map(|grant| grant.granted.stub.accepted_at);
+        let is_partial = others_at.fold(granted_at, UnixMillis::min) < context.floor;
+
         let taken = |leaf| context.row_totals.get(&leaf).map(RowTotals::sums);
         let grants = self.parallel.into_iter().map(|(leaf, parallel)| parallel.with_taken(taken(leaf)));
 
         let room = Room { movable: Sums::of(self.movable), grants: grants.collect() };
-        Recount::of(&self.versions, room)
+        Recount { is_partial, ..Recount::of(&self.versions, room) }
     }
 }
 
@@ -111,6 +115,7 @@ impl Context {
         self.corrections.note_first(found);
 
         if let Some(judge) = Judge::new(self, found)
+            && !self.is_expired(found)
             && counting.contents.is_first(found, &self.corrections)
         {
             judge.count(grant, counting);

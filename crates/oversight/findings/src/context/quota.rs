@@ -32,6 +32,10 @@ impl Judge<'_> {
         self.context.recounts.get(&cited(version)?)
     }
 
+    fn has_whole_recount(&self, version: &Record) -> bool {
+        self.recount(version).is_some_and(|recount| !recount.is_partial)
+    }
+
     /// How the report has exceeded the quota of the grant that a version of it cites.
     pub(super) fn excess(&self, version: &Record) -> Option<&Excess> {
         self.recount(version)?.excesses.get(&self.found.leaf).filter(|_| self.context.may_exceed(self.found))
@@ -53,7 +57,9 @@ impl Judge<'_> {
             Some(overrun) => finding.late_paperwork = self.later_quota(used, overrun),
             None => finding.is_corrected = true,
         }
-        Some(finding)
+
+        let is_cleared = finding.is_corrected || finding.late_paperwork.is_some();
+        (!is_cleared || self.has_whole_recount(record)).then_some(finding)
     }
 
     /// The first late record that has room for an overrun, at the time of the use.
@@ -74,14 +80,15 @@ impl Judge<'_> {
         let is_excess = |finding: &Finding| finding.kind() == FindingType::OverQuota && !finding.is_corrected;
 
         if is_flagged && !view.findings.iter().any(is_excess) {
-            let is_within = self.recount(self.stated).is_some()
+            let is_within = self.has_whole_recount(self.stated)
                 && self.excess(self.stated).is_none_or(|excess| excess.remaining.is_none());
             view.remarks.insert(if is_within { Remark::NotConfirmedByRecount } else { Remark::NotRecounted });
         }
 
         // A recount leaves out the reports from before its grant.
-        let is_uncounted =
-            |grant: &History| grant.granted.leaf > self.found.leaf || self.recount(&current.record).is_none();
+        let is_uncounted = |grant: &History| {
+            grant.granted.leaf > self.found.leaf || !self.has_whole_recount(&current.record)
+        };
         let cites_another = cited(&current.record) != cited(self.stated);
         if let Cited::Open(grant) = self.cited(&current.record)
             && cites_another

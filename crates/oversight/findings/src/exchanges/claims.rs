@@ -104,6 +104,15 @@ impl Claims {
             .collect();
         both_sides::join(&mut findings, |finding| exchange.report_of(finding));
 
+        if exchange.may_lack_half() {
+            // A decision may have named the other half, and only that half shows whether a claim is corrected.
+            for finding in &mut findings {
+                finding.is_state_uncertain = true;
+            }
+            exchange.findings = findings;
+            return;
+        }
+
         // A report brings along only those of these findings that a person has decided.
         let mut claims = self.claims(exchange, now);
         for decided in findings.iter_mut().filter(|finding| finding.is_about_pair()) {
@@ -112,6 +121,11 @@ impl Claims {
 
             decided.is_corrected = claim.is_none();
             decided.other_leaf = claim.and_then(|claim| claim.other_leaf);
+        }
+
+        // Among reports that share an ID, the true other half may be an expired one.
+        if exchange.reports.iter().any(|report| report.may_lack_half) {
+            claims.clear();
         }
 
         for claim in &mut claims {

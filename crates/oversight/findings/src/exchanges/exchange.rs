@@ -24,7 +24,7 @@ pub enum Status {
     Pending = 3,
     /// Its ID was used more than once, so its reports cannot be paired.
     Ambiguous = 4,
-    /// The other side's report may be withheld from the caller.
+    /// The other side's report may be withheld from the caller, or have expired.
     CannotTell = 5,
     /// Not an exchange, but a report by a bureau that does not own its side's name.
     ThirdParty = 6,
@@ -90,7 +90,8 @@ pub struct Exchange {
     /// The findings of its own reports, once [`super::Claims`] has collected them.
     #[prost(message, repeated, tag = "7")]
     pub findings: Vec<Finding>,
-    /// The consumer's reports that lack a citation, and have no finding because of the provider's.
+    /// The consumer's reports that lack a citation, and have no finding because of the provider's. In a single
+    /// exchange, that may have expired.
     #[prost(uint64, repeated, tag = "9")]
     pub(crate) covered_by_provider: Vec<u64>,
 }
@@ -166,6 +167,11 @@ impl Exchange {
     /// Whether it has one report, and the other half is missing or may be.
     pub fn is_single(&self) -> bool {
         matches!(self.status(), Status::OneSided | Status::Pending | Status::CannotTell)
+    }
+
+    /// Whether it has one report, whose other half may have expired.
+    pub(crate) fn may_lack_half(&self) -> bool {
+        self.is_single() && self.first().may_lack_half
     }
 
     /// Whether it has one report, of a call that failed. The other side may never have seen that call.

@@ -18,6 +18,10 @@ const CHECKED_IF_STATED: [&str; 3] = ["items", "purpose", "rows"];
 
 /// Clears or removes the findings that the provider's report covers. Their reports must still have them.
 pub(super) fn apply(exchange: &mut Exchange) {
+    if exchange.may_lack_half() {
+        return assume_expired_cover(exchange);
+    }
+
     let is_pair = matches!(exchange.status(), Status::Matched | Status::Mismatched) && !exchange.is_claim;
     let [one, other] = &mut exchange.reports[..] else { return };
     let (provider, consumer) = if one.is_consumer { (&*other, one) } else { (&*one, other) };
@@ -42,6 +46,15 @@ pub(super) fn apply(exchange: &mut Exchange) {
         true
     });
     consumer.findings = findings;
+}
+
+/// The expiry of a provider's report must not give the consumer's a finding.
+fn assume_expired_cover(exchange: &mut Exchange) {
+    let Some(consumer) = exchange.reports.first_mut().filter(|report| report.is_consumer) else { return };
+
+    let removed =
+        consumer.findings.extract_if(.., |finding| only_lacks_citation(finding) && !is_followed_up(finding));
+    exchange.covered_by_provider.extend(removed.map(|finding| finding.leaf));
 }
 
 /// Whether another bureau's report cites a grant for all that the consumer's states.

@@ -137,6 +137,9 @@ pub struct Report {
     /// The bureau that owns the provider which it first stated.
     #[prost(uint32, optional, tag = "24")]
     pub(super) stated_provider: Option<u32>,
+    /// Whether its other half may have expired.
+    #[prost(bool, tag = "25")]
+    pub(super) may_lack_half: bool,
 }
 
 impl Report {
@@ -187,6 +190,9 @@ impl Report {
         report.cites_withheld =
             !report.is_covered && matches!(context.grants.at(current.cited), Cited::Withheld);
         report.is_unseen = report.other().owner.is_some_and(|bureau| !context.is_named(bureau, found));
+
+        let earliest = UnixMillis(report.from_ms.min(report.accepted_ms));
+        report.may_lack_half = context.may_lack_half(earliest, report.is_delivery);
         Some(report)
     }
 

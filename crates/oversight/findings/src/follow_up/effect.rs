@@ -17,9 +17,11 @@ pub struct Effect {
     pub void_for: Vec<LeafIndex>,
     /// The records for which a later closing counts instead, by its case.
     pub replaced: BTreeMap<LeafIndex, Vec<LeafIndex>>,
+    /// The deleted records. They no longer show whether the supervisor was a party. An open case has them too.
+    pub deleted: Vec<LeafIndex>,
 }
 
-packed!(Effect { decides, void_for, replaced });
+packed!(Effect { decides, void_for, replaced, deleted });
 
 impl Effect {
     /// Why a closing that is not in doubt does not count for all of its records.
@@ -29,7 +31,12 @@ impl Effect {
             parts.push(format!("decides nothing for {}: the supervisor is a party", named(&self.void_for)));
         }
 
-        let is_replaced_by_one = self.decides.is_empty() && self.replaced.len() == 1;
+        if !self.deleted.is_empty() {
+            parts.push(format!("not checked for {}: deleted", named(&self.deleted)));
+        }
+
+        let is_replaced_by_one =
+            self.decides.is_empty() && self.deleted.is_empty() && self.replaced.len() == 1;
         for (case, leaves) in &self.replaced {
             let which = if is_replaced_by_one { String::new() } else { format!(" for {}", named(leaves)) };
             parts.push(format!("replaced by case {case}{which}"));

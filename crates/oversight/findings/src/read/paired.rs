@@ -27,6 +27,8 @@ pub(super) struct Paired {
     findings: BTreeMap<(u64, Key), Vec<u8>>,
     other_halves: BTreeMap<LeafIndex, LeafIndex>,
     covered_by_provider: BTreeSet<u64>,
+    /// Those that an expired report of their provider may have covered.
+    perhaps_covered: BTreeSet<u64>,
     /// The replies for all that answer their `missing` and `differs`, which a view lacks.
     replies: BTreeMap<u64, Vec<Arc<Reply>>>,
 }
@@ -37,6 +39,9 @@ impl Paired {
         if self.covered_by_provider.contains(&view.leaf.0) {
             view.findings.retain(|finding| !finding.is_outside_grant());
             view.remarks.insert(Remark::CoveredByProvider);
+        }
+        if self.perhaps_covered.contains(&view.leaf.0) {
+            view.findings.retain(|finding| !finding.is_outside_grant());
         }
 
         for finding in view.findings.iter_mut().filter(|finding| !finding.is_moved) {
@@ -54,7 +59,9 @@ impl Paired {
     }
 
     fn add(&mut self, exchange: &Exchange, wanted: &BTreeSet<LeafIndex>, follow_up: &FollowUp) {
-        self.covered_by_provider.extend(&exchange.covered_by_provider);
+        let covered =
+            if exchange.is_single() { &mut self.perhaps_covered } else { &mut self.covered_by_provider };
+        covered.extend(&exchange.covered_by_provider);
 
         if let (Status::Matched | Status::Mismatched, [one, other]) =
             (exchange.status(), exchange.own_reports())
@@ -102,7 +109,7 @@ impl Evaluator<'_> {
             let is_in_question = may_be_answered || self.context.view(found).is_in_question();
             if is_in_question && self.want_id_of(found, &mut wanted.ids) {
                 wanted.leaves.insert(found.leaf, found.stub.occurred_at.min(found.stub.accepted_at));
-                wanted.may_be_answered_for_all |= may_be_answered;
+                wanted.judges_singles |= may_be_answered || self.may_lack_half(found);
             }
             Ok(())
         })?;
@@ -144,7 +151,7 @@ impl Evaluator<'_> {
             if is_secret { Ok(()) } else { reports.add(found) }
         };
         Box::pin(self.reports_with(&wanted.ids, further, leaves.clone(), &mut add)).await?;
-        if reports.count < 2 && !wanted.may_be_answered_for_all {
+        if reports.count < 2 && !wanted.judges_singles {
             return Ok(Paired::default());
         }
 
@@ -215,8 +222,8 @@ struct Wanted {
     /// Each with its claimed time, or its acceptance if that is earlier.
     leaves: BTreeMap<LeafIndex, UnixMillis>,
     ids: WantedIds,
-    /// Whether a reply for all may answer one of them. A single report must then be judged too.
-    may_be_answered_for_all: bool,
+    /// Whether a single report must be judged too: a reply for all may answer one, or its other half may have expired.
+    judges_singles: bool,
 }
 
 /// The reports to pair.

@@ -30,14 +30,17 @@ struct Progress<'a> {
 }
 
 impl Progress<'_> {
-    /// Adds a record, unless it was added before.
+    /// Adds a record, unless it has expired or was added before.
     fn add(&mut self, found: &LedgerRecord, context: &mut Context) -> Result<()> {
         let first_day = Days::one(found.stub.occurred_at.0 / DAY_MS);
         let stated = found.record.as_ref().map_or(first_day, Days::of_record);
 
         let was_scanned =
             sort_of_report(found.stub.kind).is_some_and(|sort| self.scanned[sort].touches(stated));
-        if was_scanned || is_followed_up(found, context) && !self.followed_up.insert(found.leaf) {
+        if was_scanned || context.is_expired(found) {
+            return Ok(());
+        }
+        if is_followed_up(found, context) && !self.followed_up.insert(found.leaf) {
             return Ok(());
         }
 

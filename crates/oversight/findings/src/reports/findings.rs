@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use muniment_client::LedgerRecord;
-use muniment_core::UnixMillis;
+use muniment_core::{Kind, UnixMillis};
+use muniment_reader::statement::Statement;
 use muniment_reader::{Basis, Bureaus, Error, Result, Source, Spool};
 use serde::{Serialize, Serializer};
 
@@ -127,14 +128,18 @@ impl Findings {
             evaluator.fetch_targets(first.stub.accepted_at).await?;
         }
 
+        let (expired, current): (Vec<_>, Vec<_>) =
+            records.iter().cloned().partition(|found| evaluator.context.is_expired(found));
+        let mut entries = Box::pin(Self::of_expired(evaluator, &expired, selection)).await?;
+
         let mut positions = BTreeSet::new();
-        for found in records {
+        for found in &current {
             let corrected = evaluator.corrections().of(found).filter_map(|correction| correction.new_start());
             positions.extend(corrected.chain([found.stub.occurred_at]).map(|start| (start.0, found.leaf.0)));
         }
         let positions = Vec::from_iter(positions);
         let Some(((first_ms, _), (last_ms, _))) = positions.first().zip(positions.last()) else {
-            return Ok(Vec::new());
+            return Ok(entries);
         };
         let claimed = UnixMillis(*first_ms)..UnixMillis(last_ms + 1);
 
@@ -144,7 +149,6 @@ impl Findings {
             None => Self::read(evaluator, &claimed, None, selection).await?,
         };
 
-        let mut entries = Vec::new();
         found.each::<Error>(|entry| {
             let is_named = records.binary_search_by_key(&entry.finding.leaf, |found| found.leaf.0).is_ok();
             if is_named && !entry.finding.is_moved {
@@ -152,6 +156,27 @@ impl Findings {
             }
             Ok(())
         })?;
+        Ok(entries)
+    }
+
+    /// No period has expired reports. But members keep those of an open case, which still needs their findings.
+    async fn of_expired(
+        evaluator: &mut Evaluator<'_>,
+        records: &[LedgerRecord],
+        selection: &Selection,
+    ) -> Result<Vec<Entry>> {
+        let mut entries = Vec::new();
+        if records.is_empty() {
+            return Ok(entries);
+        }
+
+        for (found, view) in records.iter().zip(evaluator.views(records).await?) {
+            let Some(kind) = Kind::from_number(found.stub.kind) else { continue };
+            let statement = view.current(found).and_then(Statement::of).unwrap_or_default();
+
+            let selected = view.findings.iter().filter(|finding| selection.has(finding) && !finding.is_moved);
+            entries.extend(selected.map(|finding| Entry::new(finding, kind, &statement)));
+        }
         Ok(entries)
     }
 

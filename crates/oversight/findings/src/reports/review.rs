@@ -3,8 +3,9 @@
 mod last_uses;
 mod uses;
 
+use muniment_core::limits::{CLAIMED_TIME_MS, FUTURE_MS};
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_io::utc;
+use muniment_io::{UsageError, utc};
 use muniment_reader::grant::{ENDING_DAYS, GrantFacts, GrantState, PresentGrant, terms_at};
 use muniment_reader::words::local;
 use muniment_reader::{Basis, DAY_MS, Ledger, Result, Source};
@@ -135,6 +136,7 @@ impl Review {
         let since = UnixMillis(options.at_ms.saturating_sub(u64::from(options.unused_days) * DAY_MS));
         let window = Period { from: since, until: UnixMillis(options.at_ms.saturating_add(1)) };
         let evaluator = Evaluator::open(source, source.now()).await?;
+        check_no_use_has_expired(since, evaluator.context.floor)?;
         let grants = evaluator.read_grants(Grants::default()).await?;
 
         let stored = known.and_then(|known| {
@@ -226,6 +228,20 @@ impl Review {
             format!("grants: {}", self.basis),
         ]
     }
+}
+
+/// A grant would seem unused if its last use has expired. A use can end long after the ledger has accepted it.
+fn check_no_use_has_expired(since: UnixMillis, floor: UnixMillis) -> Result<(), UsageError> {
+    let earliest = UnixMillis(floor.0 + CLAIMED_TIME_MS + FUTURE_MS);
+    if floor.0 == 0 || since >= earliest {
+        return Ok(());
+    }
+
+    Err(UsageError(format!(
+        "the review would look for uses since {}, but those before {} may have expired: review a later or shorter time",
+        utc(since),
+        utc(earliest)
+    )))
 }
 
 /// Why a current grant needs a look.

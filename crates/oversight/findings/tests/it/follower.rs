@@ -7,6 +7,7 @@ mod faults;
 mod following;
 mod many_grants;
 mod other_half;
+mod retention;
 mod rivals;
 
 use futures::executor::block_on;

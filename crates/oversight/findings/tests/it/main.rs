@@ -24,6 +24,7 @@ mod quotas;
 mod renewals;
 mod replies;
 mod replies_for_all;
+mod retention;
 mod retries;
 mod reused_ids;
 mod review;

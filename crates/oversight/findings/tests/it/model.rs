@@ -19,7 +19,7 @@ use muniment_core::v1::record::Body;
 use muniment_core::v1::{LicenceUsed, Question, Record};
 use muniment_core::{
     ActsFor, Blind, BureauNumber, Flag, Hash, Kind, LeafIndex, NodeId, Reason, RulesVersion, Stub, Suite,
-    UnixMillis, Verdict, record,
+    UnixMillis, Verdict, record, retention,
 };
 use muniment_findings::Evaluator;
 use muniment_findings::reports::{Findings, Listed, Reconciliation, Selection};
@@ -96,6 +96,8 @@ pub(crate) struct Model {
     pub(crate) on_check: OnCheck,
     /// A leaf that the member withholds from every list.
     pub(crate) hidden: Option<u64>,
+    /// Whether the member still serves expired reports.
+    pub(crate) keeps_expired: bool,
     /// How many questions it has answered.
     pub(crate) questions: Arc<AtomicUsize>,
 }
@@ -119,6 +121,7 @@ impl Model {
             may_be_stale: false,
             on_check: Some,
             hidden: None,
+            keeps_expired: false,
             questions: Arc::default(),
         };
         model.adopt(&roles(now, AUDITOR, &["ROLE_SUPERVISOR"]));
@@ -277,7 +280,19 @@ impl Caller<'_> {
     }
 
     fn shown(&self, found: &LedgerRecord) -> LedgerRecord {
+        if self.is_expired(found) && !self.model.keeps_expired {
+            return LedgerRecord {
+                content: Content::DELETED,
+                record: None,
+                record_digest: Hash([0; 32]),
+                ..*found
+            };
+        }
         if self.may_read(found) { found.clone() } else { withheld(found) }
+    }
+
+    fn is_expired(&self, found: &LedgerRecord) -> bool {
+        retention::is_expired(&found.stub, self.state.expired_before())
     }
 
     /// Whether a question lies outside the scope of a department.
@@ -324,7 +339,8 @@ impl Source for Caller<'_> {
             return std::future::ready(Err(muniment_client::Error::Refused(refusal.into()).into())).boxed();
         }
 
-        let mut matches = self.model.records.iter().flatten().filter(|found| {
+        let current = self.model.records.iter().flatten().filter(|found| !self.is_expired(found));
+        let mut matches = current.filter(|found| {
             question.matches(&found.stub, found.record.as_ref()) && (!is_filtered || self.may_read(found))
         });
         let basis = Basis {
@@ -355,6 +371,10 @@ impl Source for Caller<'_> {
     fn get(&self, leaf: LeafIndex) -> BoxFuture<'_, muniment_reader::Result<LedgerRecord>> {
         let found = self.at(leaf).or_else(|| self.at(LeafIndex(0))).unwrap();
         std::future::ready(Ok(self.shown(found))).boxed()
+    }
+
+    fn floor(&self) -> BoxFuture<'_, muniment_reader::Result<UnixMillis>> {
+        std::future::ready(Ok(self.state.expired_before())).boxed()
     }
 
     fn check(

@@ -136,7 +136,7 @@ impl Surroundings {
 
     pub(super) fn single(&self, report: Report, viewpoint: &Viewpoint<'_>) -> Exchange {
         let may_be_withheld = self.may_have(&OtherHalf::of(&report));
-        let status = if may_be_withheld && !viewpoint.sees_all(&report) {
+        let status = if report.may_lack_half || may_be_withheld && !viewpoint.sees_all(&report) {
             Status::CannotTell
         } else if viewpoint.now.0 <= report.last_ms.saturating_add(LATE_REPORT_MS) {
             Status::Pending

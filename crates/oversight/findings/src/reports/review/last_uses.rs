@@ -57,6 +57,7 @@ impl<'a> LastUses<'a> {
     pub(super) async fn read(&mut self, evaluator: &mut Evaluator<'_>, days: Days) -> Result<()> {
         let mut add = |found: &LedgerRecord, view: View, context: &Context| {
             if let Some((user, claimed)) = User::of(found, &view)
+                && !context.is_expired(found)
                 && let Some(within) = self.window.overlap(&claimed)
                 && let Some(side) = user.side(self.grants, &context.owners.today)
             {

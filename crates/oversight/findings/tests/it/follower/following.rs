@@ -144,7 +144,8 @@ fn some_result(source: &WithStore<Caller<'_>>, random: &mut Random) -> Value {
         4 | 5 => {
             let at_ms = random.pick(&[now, now, start + 1]);
             let options = ReviewOptions { at_ms, unused_days: random.pick(&[1, 3, 90]), expiring_days: 30 };
-            json!(block_on(source.review(options)).unwrap())
+            // It is refused if its time reaches a floor.
+            json!(block_on(source.review(options)).map_err(|error| error.to_string()))
         }
         6 => {
             let waiting = block_on(source.waiting(source.ledger.caller().unwrap())).unwrap();
