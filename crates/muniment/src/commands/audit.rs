@@ -6,8 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
-use muniment_audit::network::Ending;
-use muniment_audit::{Options, Outcome, Report, Runs, StateFile, directory, network};
+use muniment_audit::{Ending, Options, Outcome, Report, Runs, StateFile, directory, network};
 use muniment_client::Client;
 use muniment_core::UnixMillis;
 use muniment_io::{UsageError, console};
@@ -48,11 +47,12 @@ pub(crate) struct AuditArguments {
     /// Continue the audit whose state is in this directory, and save it there. The first run creates it.
     ///
     /// The state is saved at the end, when the audit is interrupted, and about every ten minutes. Whoever can
-    /// write to the directory can falsify later results.
-    #[arg(long, value_name = "DIR", conflicts_with = "dir")]
+    /// write to the directory can falsify later results. With --dir, it is saved only at the end: replay restored
+    /// backups from the oldest on, and then continue over the network.
+    #[arg(long, value_name = "DIR")]
     state: Option<PathBuf>,
     /// Also save the state each time that so many leaves have been audited.
-    #[arg(long, value_name = "LEAVES", requires = "state", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "LEAVES", requires = "state", conflicts_with = "dir", value_parser = clap::value_parser!(u64).range(1..))]
     save_every: Option<u64>,
     /// Where to keep a large state meanwhile; the default is --state, or the system's temporary directory.
     #[arg(long, value_name = "DIR")]
@@ -80,8 +80,10 @@ impl AuditArguments {
 
 pub(super) fn of_directory(dir: &Path, arguments: &AuditArguments) -> anyhow::Result<Exit> {
     let founding = arguments.founding.as_deref().context("--dir needs --founding")?;
-    let report = directory::run(dir, founding, arguments.options(&progress_bar()))?;
-    print(&report, arguments.output)
+    let state = arguments.state.as_deref().map(StateFile::open).transpose()?;
+
+    let ending = directory::run(dir, founding, arguments.options(&progress_bar()), state.as_ref())?;
+    conclude(ending, arguments)
 }
 
 pub(super) async fn of_network(client: &Client, arguments: &AuditArguments) -> anyhow::Result<Exit> {
@@ -97,6 +99,10 @@ pub(super) async fn of_network(client: &Client, arguments: &AuditArguments) -> a
     let ending = Box::pin(source.run(options, state.as_ref(), arguments.save_every, stop_signal()?)).await?;
     drop(on_progress);
 
+    conclude(ending, arguments)
+}
+
+fn conclude(ending: Ending, arguments: &AuditArguments) -> anyhow::Result<Exit> {
     let (report, is_saved) = match ending {
         Ending::Finished(report, is_saved) => (report, is_saved),
         Ending::Interrupted(saved_at) => {
@@ -114,7 +120,7 @@ pub(super) async fn of_network(client: &Client, arguments: &AuditArguments) -> a
             console::note(format_args!("muniment: {}", console::describe(&error)))?
         }
         Err(error) => return Err(error.into()),
-        Ok(false) if state.is_some() => {
+        Ok(false) if arguments.state.is_some() => {
             console::note("the state was not saved, because the audit is incomplete")?
         }
         Ok(_) => {}

@@ -1,5 +1,8 @@
 //! The audit itself. It receives the leaves in order, from the network or from a directory.
 
+#[cfg(test)]
+mod tests;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, Permissions};
 use std::io::Read as _;
@@ -14,19 +17,21 @@ use muniment_core::leaf::Content;
 use muniment_core::receipt::{RECEIPT_BYTES_MAX, Receipt};
 use muniment_core::roster::Roster;
 use muniment_core::tree::Frontier;
-use muniment_core::{Hash, LeafIndex, RulesVersion, Stub, Tree, TreeSize, mailed, v1, verify};
+use muniment_core::{
+    Hash, LeafIndex, RulesVersion, Stub, Tree, TreeSize, UnixMillis, mailed, retention, v1, verify,
+};
 use muniment_evidence::read_answer_lines;
 use muniment_io::UsageError;
 use muniment_object_store::{StateDir, StateOptions};
-use muniment_state_machine::StateView;
 use muniment_state_machine::judge::Original;
-use muniment_state_machine::replay::{Replay, Submitted};
+use muniment_state_machine::replay::{Deviation, Replay, Submitted};
+use muniment_state_machine::{StateView, StoreFault};
 use muniment_storage::FileDisk;
 
 use crate::error::During as _;
 use crate::{
-    Deviations, Error, NamedCheckpoint, Options, Outcome, Progress, Report, Result, Saved, SavedAnswer,
-    StateFile,
+    Deleted, Deviations, Error, NamedCheckpoint, Options, Outcome, Progress, Report, Result, Saved,
+    SavedAnswer, StateFile,
 };
 
 pub(crate) struct Auditor<'a> {
@@ -105,7 +110,7 @@ impl<'a> Auditor<'a> {
             options,
             end,
             report: Report {
-                verdicts: tree.size().0,
+                verdicts: tree.size().0 - progress.deleted.map_or(0, |deleted| deleted.leaves),
                 earlier_runs: progress.runs.clone(),
                 ..Report::default()
             },
@@ -217,14 +222,41 @@ impl<'a> Auditor<'a> {
             ));
         }
 
-        let ahead = self.expected.split_off(&TreeSize::after(self.next()));
-        for (size, sources) in std::mem::replace(&mut self.expected, ahead) {
+        for (size, sources) in self.take_passed_checkpoints() {
             for (name, root) in sources {
                 let is_contained = self.has_had_root(client, latest, size, root).await?;
                 self.note_comparison(&name, size, root, is_contained);
             }
         }
         Ok(())
+    }
+
+    /// The same for a directory, whose tree has these roots. It must have at least the audited leaves.
+    pub(crate) fn compare_stored_history<E>(
+        &mut self,
+        root_at: impl Fn(TreeSize) -> Result<Hash, E>,
+    ) -> Result<(), E> {
+        let audited = self.tree.size();
+        if audited.0 > 0 && root_at(audited)? != self.tree.root() {
+            self.deviation(format!(
+                "its first {audited} leaves are not those that earlier runs have audited"
+            ));
+            self.stop_judging("it does not continue the earlier runs");
+        }
+
+        for (size, sources) in self.take_passed_checkpoints() {
+            let stored = root_at(size)?;
+            for (name, root) in sources {
+                self.note_comparison(&name, size, root, root == stored);
+            }
+        }
+        Ok(())
+    }
+
+    /// The expected roots within the leaves that earlier runs have audited.
+    fn take_passed_checkpoints(&mut self) -> BTreeMap<TreeSize, Vec<(String, Hash)>> {
+        let ahead = self.expected.split_off(&TreeSize::after(self.next()));
+        std::mem::replace(&mut self.expected, ahead)
     }
 
     async fn has_had_root(
@@ -254,6 +286,16 @@ impl<'a> Auditor<'a> {
             let what = format!("{name}: the first {size} leaves do not give its cosigned root");
             self.deviations.add(size.0, what);
         }
+    }
+
+    /// As [`Self::save`], if a verified checkpoint states just the audited leaves. No member has proven them.
+    pub(crate) fn save_under(&mut self, checkpoint: &Checkpoint, state: &StateFile) -> Result<bool> {
+        if checkpoint.body.size != self.tree.size() || checkpoint.body.root != self.tree.root() {
+            return Ok(false);
+        }
+
+        self.progress.covered_by = Some(checkpoint.to_note());
+        self.save(state)
     }
 
     /// Saves the state, unless a leaf could not be judged. Returns whether it did.
@@ -309,11 +351,16 @@ impl<'a> Auditor<'a> {
         digest: &Hash,
         original: Option<&Original>,
     ) {
+        let is_deleted = *content == Content::DELETED;
+
         match content {
-            Content::Withheld { .. } => self.stop_judging("it is withheld; an auditor's role reads all"),
-            Content::Open { .. } if stub.rules > RulesVersion::NEWEST => {
-                self.stop_judging("its rules version needs a newer build");
+            Content::Withheld { .. } if !is_deleted => {
+                self.stop_judging("it is withheld; an auditor's role reads all")
             }
+            _ if stub.rules > RulesVersion::NEWEST => {
+                self.stop_judging("its rules version needs a newer build")
+            }
+            Content::Withheld { .. } => self.skip_deleted(stub),
             Content::Open { record: bytes, .. } if self.is_judging => {
                 self.judge(stub, record.map(|record| Submitted { record, bytes, digest, original }));
             }
@@ -322,19 +369,81 @@ impl<'a> Auditor<'a> {
         self.push(&stub.encode());
     }
 
+    fn skip_deleted(&mut self, stub: &Stub) {
+        let leaf = self.next();
+        if stub.class != retention::CLASS {
+            self.deviation(format!("leaf {leaf}: it is called deleted, but only reports can expire"));
+            return self.stop_judging("its body is missing");
+        }
+
+        self.note_deleted(leaf, stub).leaves += 1;
+        if self.is_judging {
+            let skipped = self.replay.deleted(stub);
+            self.note_replayed(skipped);
+        }
+    }
+
+    fn note_deleted(&mut self, report: LeafIndex, stub: &Stub) -> &mut Deleted {
+        let first = Deleted::since(self.next(), report, stub);
+        let deleted = self.progress.deleted.get_or_insert(first);
+
+        deleted.note(report, stub);
+        deleted
+    }
+
+    /// Compares the deleted reports with the floor that the replayed decisions give. Call it after the last leaf.
+    pub(crate) fn check_floor(&mut self) {
+        let Some(Deleted { last_leaf, last_accepted_at_ms, .. }) = self.progress.deleted else { return };
+        if !self.is_judging {
+            return self.not_recomputed("whether the floor covers the deleted reports");
+        }
+
+        let state = self.state();
+        let accepted_at = UnixMillis(last_accepted_at_ms);
+        if accepted_at < state.expired_before() {
+            return;
+        }
+
+        // A notice can end after the last leaf of this run.
+        if state.pending_floor().is_some_and(|pending| accepted_at < pending.before) {
+            self.stop_judging(&format!(
+                "leaf {last_leaf} is deleted, but no leaf shows yet that its floor is in force; try again later"
+            ));
+        } else {
+            self.deviation(format!("leaf {last_leaf}: it is called deleted, but no adopted floor covers it"));
+            self.stop_judging("reports are missing");
+        }
+    }
+
+    /// Returns whether the replay can go on.
+    fn note_replayed(&mut self, replayed: Result<Result<(), Deviation>, StoreFault>) -> bool {
+        let leaf = self.next();
+
+        match replayed {
+            Ok(Ok(())) => {}
+            Ok(Err(deviation)) => self.progress.deviations.add(leaf.0, format!("leaf {leaf}: {deviation}")),
+            Err(fault) => {
+                self.stop_judging(&format!("{fault}; check the free space, or name another --work-dir"))
+            }
+        }
+        self.is_judging
+    }
+
     fn judge(&mut self, stub: &Stub, submitted: Option<Submitted<'_>>) {
         let leaf = self.next();
-        let judged = match self.replay.leaf(stub, submitted) {
-            Ok(judged) => judged,
-            Err(fault) => {
-                return self
-                    .stop_judging(&format!("{fault}; check the free space, or name another --work-dir"));
-            }
-        };
+        let deleted_target = submitted.and_then(|submitted| {
+            let original = submitted.original.filter(|original| original.record.is_none())?;
+            Some((self.replay.needed_original(stub, submitted.record)?, original.stub))
+        });
 
+        let judged = self.replay.leaf(stub, submitted);
+        if !self.note_replayed(judged) {
+            return;
+        }
         self.report.verdicts += 1;
-        if let Err(deviation) = judged {
-            self.progress.deviations.add(leaf.0, format!("leaf {leaf}: {deviation}"));
+
+        if let Some((report, stub)) = deleted_target.filter(|_| self.replay.lacks_reports()) {
+            self.note_deleted(report, &stub);
         }
 
         for answer in self.progress.answers.iter_mut().filter(|answer| leaf.0 < answer.size) {
@@ -375,6 +484,8 @@ impl<'a> Auditor<'a> {
                 self.report.cosigned
             ));
         }
+        let deleted = self.progress.deleted;
+        self.report.not_recomputed.extend(deleted.iter().flat_map(Deleted::in_words));
         self.not_recomputed(
             "I01 and X01, which depend on request IDs and on faults; the cosigners attest them",
         );
@@ -392,6 +503,6 @@ impl<'a> Auditor<'a> {
         let answers =
             self.progress.answers.iter().filter(|answer| self.is_judging && answer.size <= leaves).count();
 
-        Report { outcome, leaves, answers, deviation_count, deviations, ..self.report }
+        Report { outcome, leaves, answers, deviation_count, deviations, deleted, ..self.report }
     }
 }

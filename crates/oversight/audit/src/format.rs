@@ -88,9 +88,14 @@ pub fn read(mut file: impl Read + Seek, roster: &Roster, objects: &StateDir) -> 
         members: header.next_members.as_deref().map(MemberList::decode).transpose().map_err(Error::failed)?,
         rules: header.next_rules.map(RulesVersion),
     };
+    let mut replay = Replay::resume(roster, ledger, upcoming);
+    if header.progress.deleted.is_some() {
+        replay.set_lacks_reports();
+    }
+
     Ok(Saved {
         tree: tree.ok_or_else(|| Error::failed("its tree does not fit its size"))?,
-        replay: Replay::resume(roster, ledger, upcoming),
+        replay,
         progress: header.progress,
     })
 }

@@ -6,6 +6,9 @@
 //! judging, and only the hashing goes on. An audit never starts from a member's snapshot, because the members' state is
 //! what it checks.
 //!
+//! A [deleted](Deleted) report does not end the judging, because few flags depend on earlier reports. The floor that the
+//! replay gives must cover it.
+//!
 //! Owns: that replay, its [`Report`], and the state with which a later run continues: its directory, its lock and the
 //! [`format`](mod@format) of its file.
 //!
@@ -19,6 +22,7 @@
 #![expect(clippy::missing_errors_doc, reason = "the error types list the causes")]
 
 mod auditor;
+mod deleted;
 mod deviations;
 pub mod directory;
 mod error;
@@ -30,9 +34,11 @@ mod state_file;
 
 use std::path::{Path, PathBuf};
 
+use muniment_core::LeafIndex;
 use muniment_core::tree::Frontier;
 use muniment_state_machine::replay::Replay;
 
+pub use deleted::Deleted;
 pub use deviations::Deviations;
 pub use error::{Error, Result};
 pub use progress::{NamedCheckpoint, Progress, Runs, SavedAnswer};
@@ -54,6 +60,14 @@ pub struct Options<'a> {
     pub build: &'a str,
     /// Gets the numbers of audited leaves and of all leaves: once at the start, and after each leaf.
     pub on_progress: &'a dyn Fn(u64, u64),
+}
+
+/// How a run ended.
+pub enum Ending {
+    /// It reached the last leaf. The second value says whether the state was saved.
+    Finished(Box<Report>, Result<bool>),
+    /// It was stopped. If the state was saved, the next run continues at this leaf.
+    Interrupted(Option<LeafIndex>),
 }
 
 /// An audit after some leaves.

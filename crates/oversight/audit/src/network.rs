@@ -6,11 +6,10 @@ use futures::TryStreamExt as _;
 use muniment_client::{Client, ListOptions};
 use muniment_core::{LeafIndex, TreeSize};
 use muniment_proto::header::Freshness;
-use muniment_proto::record_filter::RecordName;
 use muniment_state_machine::judge::Original;
 
 use crate::auditor::Auditor;
-use crate::{Error, Options, Report, Result, StateFile};
+use crate::{Ending, Error, Options, Result, StateFile};
 
 const SAVE_INTERVAL: Duration = Duration::from_mins(10);
 /// A large state is saved less often: the audit runs at least so many times as long as a save.
@@ -24,14 +23,6 @@ pub struct Source<'a> {
     pub client: &'a Client,
     /// Stale reads must not continue a state: a node that lags would look like a ledger that lost leaves.
     pub freshness: Freshness,
-}
-
-/// How a run ended.
-pub enum Ending {
-    /// It reached the latest checkpoint. The second value says whether the state was saved.
-    Finished(Box<Report>, Result<bool>),
-    /// It was stopped. If the state was saved, the next run continues at this leaf.
-    Interrupted(Option<LeafIndex>),
 }
 
 impl Source<'_> {
@@ -55,6 +46,10 @@ impl Source<'_> {
             () = &mut stop => None,
             read = Box::pin(self.read_until(size.next_leaf(), &mut auditor, &mut saving)) => Some(read),
         };
+
+        if matches!(read, Some(Ok(()))) {
+            auditor.check_floor();
+        }
 
         let is_saved = saving.save(&mut auditor);
         if read.transpose()?.is_none() {
@@ -100,6 +95,7 @@ impl Source<'_> {
             until: Some(end),
             page_size: Some(PAGE_SIZE),
             freshness: self.freshness,
+            with_expired: true,
             ..ListOptions::default()
         };
         let mut records = std::pin::pin!(self.client.list(options));
@@ -132,15 +128,21 @@ impl Source<'_> {
         Ok(())
     }
 
-    /// Fetches the record that a correction is about. The audit has judged it before, so it must be proven and open.
+    /// Fetches the record that a correction is about. The audit has judged it before, so it must be proven, and open or
+    /// deleted.
     async fn original(self, leaf: LeafIndex) -> Result<Option<Original>> {
-        let found = Box::pin(self.client.get(RecordName::Leaf(leaf), self.freshness)).await?;
+        let found = Box::pin(self.client.get_with_expired(leaf, self.freshness)).await?;
 
-        if found.is_withheld() || found.included_in.is_none() {
+        let is_hidden = found.is_withheld() && !found.is_deleted();
+        if is_hidden || found.included_in.is_none() {
             return Err(Error::Failed(format!(
                 "the member did not prove the record of leaf {leaf}, which a correction is about: try again, or ask \
                  another member"
             )));
+        }
+
+        if found.is_deleted() {
+            return Ok(Some(Original::deleted(found.stub)));
         }
         Ok(found.record.map(|record| Original { stub: found.stub, record: Some(record) }))
     }

@@ -9,7 +9,7 @@ use prost::Message as _;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::Deviations;
+use crate::{Deleted, Deviations};
 
 /// What the runs so far have found, and what they have left to compare.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -24,12 +24,17 @@ pub struct Progress {
     pub unmatched: Vec<NamedCheckpoint>,
     /// Those that the first run was given.
     pub answers: Vec<SavedAnswer>,
+    /// `None` if the runs had every report that they needed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deleted: Option<Deleted>,
 }
 
 impl Progress {
     /// Whether an audit of so many leaves can have made it.
     pub(crate) fn is_possible_at(&self, size: TreeSize) -> bool {
-        self.runs.iter().all(|runs| runs.last_leaf < size.0) && self.deviations.is_possible()
+        self.runs.iter().all(|runs| runs.last_leaf < size.0)
+            && self.deviations.is_possible()
+            && self.deleted.is_none_or(|deleted| deleted.leaves <= size.0)
     }
 
     /// Notes that a build has now audited up to a tree size.

@@ -2,12 +2,12 @@
 
 use serde::{Serialize, Serializer};
 
-use crate::Runs;
+use crate::{Deleted, Runs};
 
 /// What an audit concludes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Outcome {
-    /// Every leaf was judged, and nothing deviates.
+    /// Every leaf was judged or is lawfully deleted, and nothing deviates.
     NoDeviation,
     /// Nothing deviates, but some leaves could not be judged.
     #[default]
@@ -57,6 +57,9 @@ pub struct Report {
     pub deviations: Vec<String>,
     /// What the audit does not cover, and why.
     pub not_recomputed: Vec<String>,
+    /// The deleted reports among that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deleted: Option<Deleted>,
     /// The runs whose leaves were not read again.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub earlier_runs: Vec<Runs>,

@@ -108,7 +108,6 @@ fn older_checkpoints_are_proven_and_a_new_answer_is_refused() {
     assert!(refused.contains("run an audit without --state"), "{refused}");
 
     run(&bureaus, "audit run --state state --stale").expect_code(2);
-    run(&bureaus, "audit run --state state --dir hefei/data --founding hefei/founding").expect_code(2);
 }
 
 #[test]
