@@ -14,6 +14,7 @@ ca=${settings%/*}/restic-ca.pem
 
 cd "${1:?name the directory that munimentd backup create wrote}"
 : "${RESTIC_REPOSITORY:?set it to the repository}"
+# Reports that the ledger has deleted stay here as long as their last generation. Add --keep-yearly N to keep them longer.
 : "${KEEP:=--keep-daily 14 --keep-weekly 8 --keep-monthly 24}"
 
 restic() {
