@@ -2,6 +2,8 @@
 
 use std::fs;
 use std::process::Command;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Actor, Leaf, Outcome, Record, Side, Time};
@@ -10,7 +12,7 @@ use muniment_proto::submission::Level;
 use serde_json::{Value, json};
 
 use super::clock::{Clock, DAY_MS};
-use crate::bureaus::{Bureaus, block_on, wait_until};
+use crate::bureaus::{Bureaus, TIMEOUT, block_on, wait_until};
 use crate::ledger::json;
 use crate::muniment::{Ended, ended};
 
@@ -20,6 +22,7 @@ pub(crate) const DATA_SET: &str = "dataset:vaccinations";
 pub(crate) const CONSUMER: &str = "org:clinic";
 /// Certificates outlast every test. They are valid at the real time too, at which a test's own clients run.
 const CERTIFICATE_DAYS: u32 = 36_500;
+const SEARCH_INTERVAL: Duration = Duration::from_millis(300);
 
 /// Running members, the first of which is Hefei's, with a data set and a grant. All nodes and commands of
 /// `bureaus` share one clock. Clients in the test's own process have the real time.
@@ -189,6 +192,25 @@ impl AgingLedger {
         wait_until(&format!("{dir} has deleted segment {segment}"), || {
             !self.segments(dir).contains(&segment)
         });
+    }
+
+    /// Waits until no file below a directory contains a text. The Raft log is purged after the segments.
+    pub(crate) fn wait_erased(&self, dir: &str, text: &str) {
+        let began = Instant::now();
+        loop {
+            let files = self.files_with(dir, text);
+            if files.is_empty() {
+                return;
+            }
+
+            assert!(began.elapsed() < TIMEOUT, "{text} is still in {files:?}");
+            thread::sleep(SEARCH_INTERVAL);
+        }
+    }
+
+    /// What `muniment retention status` says at a bureau's member.
+    pub(crate) fn status(&self, code: &str) -> Value {
+        json(&self.bureaus.admin(code, "muniment retention status -o json").expect_code(0))
     }
 
     /// The files below a directory, such as `hefei/data`, that contain a text.
