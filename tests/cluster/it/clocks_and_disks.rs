@@ -28,8 +28,8 @@ const RESERVE: u64 = 1024 * 1024;
 
 /// A machine whose wall clock can be set.
 #[derive(Clone, Default)]
-struct Machine {
-    ahead_ms: Arc<AtomicI64>,
+pub(crate) struct Machine {
+    pub(crate) ahead_ms: Arc<AtomicI64>,
 }
 
 impl Environment for Machine {

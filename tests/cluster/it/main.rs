@@ -6,6 +6,8 @@ mod certified_snapshots;
 mod clocks_and_disks;
 mod cluster;
 mod crash;
+mod deletion;
+mod deletion_files;
 mod detection;
 mod edges;
 mod faulty_members;

@@ -78,6 +78,15 @@ impl SyntheticEntry {
         Self { bytes, kept, stubs, class, blinds, records, digests }
     }
 
+    /// The same entry, accepted at another time and under other rules.
+    #[must_use]
+    pub fn accepted(mut self, accepted_at: UnixMillis, rules: RulesVersion) -> Self {
+        for bytes in &mut self.stubs {
+            *bytes = Stub::decode(bytes).map_or(*bytes, |stub| Stub { rules, accepted_at, ..stub }.encode());
+        }
+        self
+    }
+
     /// Leaves that it adds.
     #[must_use]
     pub const fn leaves(&self) -> usize {

@@ -43,6 +43,10 @@ pub(crate) async fn advance<R: Environment>(
     let effective = floor.effective;
     drop(view);
 
+    if files.is_recovery_point_before(effective)? {
+        return Ok(request_snapshot(core).await);
+    }
+
     let searched = files.clone();
     let needed = core.workers.files.run(move |_| searched.first_needed_segment(below, before)).await;
     let Some(needed) = needed.transpose()? else { return Ok(AWAITS_HEALTH) };

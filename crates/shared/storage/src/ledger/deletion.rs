@@ -52,6 +52,20 @@ impl View {
         self.shared.files.deleted().segments
     }
 
+    /// Whether the recovery point lacks leaves, and has none from a time of the ledger on. A deletion sees only
+    /// the segments that are closed in it.
+    ///
+    /// # Errors
+    /// If a stub cannot be read.
+    pub fn is_recovery_point_before(&self, time: UnixMillis) -> Result<bool, StorageError> {
+        let size = self.recovery_point().size;
+        if size >= self.size() {
+            return Ok(false);
+        }
+
+        size.0.checked_sub(1).map_or(Ok(true), |last| Ok(self.accepted_at(last)? < time))
+    }
+
     /// The number of the first segment of reports that must stay: it is open, or has a report at `below` or
     /// later, or one that is not expired under the floor `before`.
     ///
@@ -78,10 +92,7 @@ impl View {
 
     /// Whether every state dump that a start could use is at least as late as a time of the ledger. A start
     /// uses no partial dump that is older than the newest full one, so the full ones decide.
-    ///
-    /// # Errors
-    /// If the dumps cannot be listed, or a stub cannot be read.
-    pub fn are_dumps_from(&self, time: UnixMillis) -> Result<bool, StorageError> {
+    fn are_dumps_from(&self, time: UnixMillis) -> Result<bool, StorageError> {
         let files = &self.shared.files;
         let names = names(&*files.disk, &files.dir)?;
         let Snapshots { certified, pending } = self.shared.snapshots.lock().clone();
@@ -129,6 +140,10 @@ impl View {
         before: UnixMillis,
         effective: UnixMillis,
     ) -> Result<Deletion, StorageError> {
+        if self.is_recovery_point_before(effective)? {
+            return Ok(Deletion::AWAITS_DUMPS);
+        }
+
         let files = &self.shared.files;
         let earlier = files.deleted();
         let needed = self.first_needed_segment(below, before)?;
