@@ -144,10 +144,11 @@ fn the_client_gets_proven_stubs(History { ledger, old, .. }: &History) {
 }
 
 fn another_bureaus_word_on_a_deletion_is_not_taken(History { ledger, old, new, .. }: &History) {
-    let at = |name| ledger.bureaus.at(name);
+    let at = |name: &str| ledger.bureaus.at(name);
     let identity = IdentityFiles { certificate: at("bozhou/client.pem"), key: at("bozhou/client.key") };
-    let authorities =
-        ["bozhou/ca.pem", "hefei/ca.pem"].map(|ca| Authority { trust_domain: None, ca: at(ca) });
+    let authority =
+        |code| Authority { trust_domain: Some(format!("{code}.example")), ca: at(&format!("{code}/ca.pem")) };
+    let authorities = ["bozhou", "hefei"].map(authority);
     let hefei = format!("127.0.0.1:{}", ledger.bureaus.ports("hefei")[1]);
 
     let options = Options::new(vec![hefei], identity, authorities.into(), at("trust.json"));
