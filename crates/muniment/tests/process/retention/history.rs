@@ -52,13 +52,6 @@ impl History {
         Some(Self { ledger, licence, old, new })
     }
 
-    /// Every member has deleted the old reports, and the clock shows the real time.
-    pub(crate) fn after_deletion(codes: &[&'static str]) -> Option<Self> {
-        let mut history = Self::before_deletion(codes)?;
-        history.delete();
-        Some(history)
-    }
-
     /// Adopts a floor of three years, passes its notice, and waits until every member has deleted.
     pub(crate) fn delete(&mut self) {
         self.ledger.adopt_floor(3);

@@ -62,10 +62,12 @@ fn a_receipt_and_a_package_of_a_deleted_report_verify_offline() {
     assert!(refused.code != 0 && refused.stderr.contains("PRUNED"), "{}", refused.stderr);
     history.ledger.bureaus.stop("hefei");
 
-    for file in ["receipt", "package.zip"] {
-        let verified = history.ledger.run(&format!("muniment verify {file} --trust trust.json"));
-        assert!(verified.expect_code(0).stdout.contains("access_executed"), "{file}");
-    }
+    let verify = |arguments| history.ledger.run(&format!("muniment verify {arguments} --trust trust.json"));
+    assert!(verify("receipt").expect_code(0).stdout.contains("access_executed"));
+
+    let package = json(&verify("package.zip -o json").expect_code(0));
+    let records = package["package"]["records"].as_array().unwrap();
+    assert!(records.iter().any(|record| record["leaf"] == leaf), "{package}");
 }
 
 /// Writes the reports that the state stores, a large one and a flagged one, with the marker in names and tags.
