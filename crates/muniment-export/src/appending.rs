@@ -15,7 +15,7 @@ use crate::directory::Staged;
 use crate::exporter::Exporter;
 use crate::extract::Extract;
 use crate::manifest::{Counts, Part, records_path, to_hex};
-use crate::tables::records::COLUMNS;
+use crate::tables::records::{COLUMNS, stub_row};
 
 /// Any bureau can invent names under another's prefix, and each makes the check of withheld leaves dearer.
 const SEEN_NAMES_MAX: usize = 1_024;
@@ -124,14 +124,21 @@ impl Exporter<'_> {
         found: &LedgerRecord,
         extract: &Extract<'_>,
     ) -> anyhow::Result<()> {
-        part.writer.push(&self.rows.stated(found, extract)?)?;
         part.tree.push(found.stub.encode());
-        part.withholding.add(found);
 
         let is_correction = found.stub.kind == Kind::Corrected.number();
         part.counts.corrections += u64::from(is_correction);
         part.counts.confidential_corrections += u64::from(is_correction && found.stub.confidential);
         part.counts.confidential += u64::from(found.stub.confidential);
+
+        if extract.is_expired(found) {
+            part.writer.push(&stub_row(found.leaf, &found.stub, true)?)?;
+            return Ok(());
+        }
+        ensure!(!found.is_deleted(), "leaf {} has expired while it was being read: try again", found.leaf);
+
+        part.writer.push(&self.rows.stated(found, extract)?)?;
+        part.withholding.add(found);
 
         let Some(record) = &found.record else { return Ok(()) };
         self.may_read_more |= extract.may_reveal(record);
@@ -161,6 +168,7 @@ impl Exporter<'_> {
         self.dir.commit_part(Part {
             identity: self.identity.clone(),
             reads_all: extract.rights().reads_all,
+            floor_ms: extract.floor().0,
             first_leaf,
             tree_size: tree.size().0,
             accepted_day: part.accepted_day,

@@ -29,11 +29,12 @@ impl Exporter<'_> {
         derived.rights = extract.rights();
         derived.seen_names.clone_from(&self.seen_names);
 
-        if derived.tree_size < extract.end().0 {
+        if derived.tree_size < extract.end().0 || derived.floor_ms < extract.floor().0 {
             Box::pin(self.write_corrected(extract, &mut derived)).await?;
             self.write_bureaus(extract, &mut derived)?;
             self.write_views(&mut derived)?;
             derived.tree_size = extract.end().0;
+            derived.floor_ms = extract.floor().0;
         }
         if let Some(store) = store {
             Box::pin(self.write_days(extract, store, &mut derived)).await?;

@@ -13,8 +13,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
 use data_encoding::HEXLOWER;
-use muniment_core::Suite;
 use muniment_core::roster::{ROSTER_BYTES_MAX, Roster};
+use muniment_core::{Suite, UnixMillis};
 use muniment_io::draft::sync_directory;
 use muniment_io::{UsageError, read_small};
 
@@ -39,8 +39,8 @@ pub(crate) struct ExportDir {
 }
 
 impl ExportDir {
-    /// Creates an export, or takes one over and completes its last step.
-    pub(crate) fn claim(root: &Path) -> anyhow::Result<Self> {
+    /// Creates an export, or takes one over and completes its last step. `floor` is the ledger's.
+    pub(crate) fn claim(root: &Path, floor: UnixMillis) -> anyhow::Result<Self> {
         DirBuilder::new().recursive(true).mode(0o750).create(root)?;
         let is_empty = names_in(root)?.iter().all(|name| name == "lost+found" || name.starts_with('.'));
         ensure!(
@@ -60,7 +60,7 @@ impl ExportDir {
         for name in names_in(&root.join(STAGING))? {
             fs::remove_file(root.join(STAGING).join(name))?;
         }
-        dir.check_listing()?;
+        dir.check_listing(floor)?;
         Ok(dir)
     }
 
@@ -80,7 +80,7 @@ impl ExportDir {
             !is_interrupted,
             Fault::Undecidable("its last run was interrupted: run the export again".to_owned())
         );
-        dir.check_listing()?;
+        dir.check_listing(dir.floor())?;
         Ok(dir)
     }
 
@@ -129,6 +129,16 @@ impl ExportDir {
         self.parts.last().map_or(0, |part| part.tree_size)
     }
 
+    /// The latest floor that a manifest states.
+    pub(crate) fn floor(&self) -> UnixMillis {
+        UnixMillis(self.parts.iter().map(|part| part.floor_ms).fold(self.derived.floor_ms, u64::max))
+    }
+
+    /// Whether a file of `records` is missing. An export opens only if a floor allows that.
+    pub(crate) fn is_removed(&self, part: &Part) -> bool {
+        matches!(self.root.join(part.path()).try_exists(), Ok(false))
+    }
+
     /// Every file that a manifest names, by its path.
     pub(crate) fn files(&self) -> BTreeMap<String, FileDigest> {
         let of_records = self.parts.iter().map(|part| (part.path(), part.file.clone()));
@@ -136,8 +146,12 @@ impl ExportDir {
     }
 
     /// Checks that engines find just the manifests' files. It compares only their lengths.
-    fn check_listing(&self) -> anyhow::Result<()> {
-        let files = self.files();
+    fn check_listing(&self, floor: UnixMillis) -> anyhow::Result<()> {
+        let mut files = self.files();
+        for removed in self.parts.iter().filter(|part| part.is_before(floor) && self.is_removed(part)) {
+            files.remove(&removed.path());
+        }
+
         for (path, digest) in &files {
             match fs::metadata(self.root.join(path)) {
                 Ok(found) if found.len() == digest.bytes => {}

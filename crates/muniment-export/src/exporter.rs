@@ -81,7 +81,7 @@ pub async fn export(
         );
     }
 
-    let dir = ExportDir::claim(dir)?;
+    let dir = ExportDir::claim(dir, client.floor(Freshness::Linearizable).await?)?;
     let exporter = Exporter {
         ledger: proven(client),
         seen_names: dir.derived.seen_names.clone(),

@@ -6,7 +6,7 @@ use std::ops::Range;
 use muniment_client::LedgerRecord;
 use muniment_core::v1::Record;
 use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Kind, LeafIndex};
+use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis, retention};
 use muniment_findings::read::Evaluator;
 use muniment_findings_cache::{Followed, Present};
 use muniment_reader::corrections::copies::content;
@@ -56,6 +56,18 @@ impl<'a> Extract<'a> {
     #[must_use]
     pub(crate) const fn end(&self) -> LeafIndex {
         self.present.end
+    }
+
+    /// Reports that were accepted before this time have expired.
+    #[must_use]
+    pub(crate) const fn floor(&self) -> UnixMillis {
+        self.present.floor
+    }
+
+    /// Whether a record's body must not be exported, even if the member still has it.
+    #[must_use]
+    pub(crate) fn is_expired(&self, found: &LedgerRecord) -> bool {
+        retention::is_expired(&found.stub, self.floor())
     }
 
     #[must_use]
@@ -215,7 +227,9 @@ impl<'a> Extract<'a> {
 
         let evaluator = Box::pin(Evaluator::open(self.ledger, self.present.now)).await?;
         for targets in Vec::from_iter(targets).chunks(BATCH_RECORDS) {
-            let records = with_copies(&evaluator, targets).await?;
+            let mut records = with_copies(&evaluator, targets).await?;
+            records.retain(|_, found| !self.is_expired(found) && !found.is_deleted());
+
             for found in records.values() {
                 self.check_readable(found)?;
                 corrections.add_target(found);

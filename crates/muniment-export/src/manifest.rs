@@ -6,7 +6,8 @@ use anyhow::{Context as _, ensure};
 use data_encoding::HEXLOWER;
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::tree::{Frontier, TreeAt};
-use muniment_core::{Hash, Suite, Tree, TreeSize};
+use muniment_core::{Hash, Suite, Tree, TreeSize, UnixMillis};
+use muniment_reader::DAY_MS;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -91,6 +92,9 @@ pub struct Part {
     pub(crate) identity: Identity,
     /// Whether the bureau was an auditor or a supervisor.
     pub(crate) reads_all: bool,
+    /// The ledger's floor when it was written. Earlier reports are withheld rows.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(crate) floor_ms: u64,
     pub(crate) first_leaf: u64,
     pub(crate) tree_size: u64,
     /// In days since 1970.
@@ -107,6 +111,11 @@ impl Part {
     /// Its file's path in the export.
     pub(crate) fn path(&self) -> String {
         records_path(self.accepted_day, self.first_leaf)
+    }
+
+    /// Whether the ledger accepted all its leaves before a floor. Its owner may then remove its file.
+    pub(crate) const fn is_before(&self, floor: UnixMillis) -> bool {
+        self.accepted_day < floor.0 / DAY_MS
     }
 
     pub(crate) fn checkpoint(&self) -> anyhow::Result<Checkpoint> {
@@ -141,6 +150,9 @@ impl Manifest for Part {
 pub struct Derived {
     /// The table `corrected` has the corrections before this leaf.
     pub(crate) tree_size: u64,
+    /// The ledger's floor at the last run. The table `corrected` has no earlier report.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub(crate) floor_ms: u64,
     pub(crate) rights: ReadRights,
     /// Some of the bureau's names that have been seen in reports. They stand for its prefixes in questions.
     pub(crate) seen_names: BTreeSet<String>,
@@ -160,6 +172,12 @@ impl Manifest for Derived {
         }
         Ok(())
     }
+}
+
+/// An export of a ledger without a floor does not mention one.
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+const fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 pub(crate) fn records_path(accepted_day: u64, first_leaf: u64) -> String {

@@ -3,14 +3,14 @@
 use anyhow::{Context as _, bail, ensure};
 use futures::TryStreamExt as _;
 use muniment_client::{Client, LedgerRecord};
-use muniment_core::LeafIndex;
+use muniment_core::{LeafIndex, UnixMillis};
 use muniment_findings_cache::Followed as _;
-use muniment_reader::Ledger;
+use muniment_reader::{Ledger, Source as _};
 
 use crate::Fault;
 use crate::columnar::{Cell, Row, read_rows};
 use crate::deriving::{CorrectedRows, corrected_rows};
-use crate::directory::damaged;
+use crate::directory::{changed, damaged};
 use crate::exporter::proven;
 use crate::extract::Extract;
 use crate::manifest::{Identity, Part};
@@ -42,6 +42,10 @@ impl Verifier<'_> {
 
         let ledger = proven(client);
         let extract = Extract::open(&ledger).await?.context("the ledger is empty")?;
+        if self.dir.floor() > extract.floor() {
+            return Err(changed("_manifest", "states a later floor than the ledger's"));
+        }
+
         let rows = Rows::new(&last.identity.include)?;
         let mut comparison = Comparison {
             expected_corrected: Box::pin(corrected_rows(&extract, &rows, 0..verified.tree_size)).await?,
@@ -54,7 +58,11 @@ impl Verifier<'_> {
         };
 
         for part in &self.dir.parts {
-            self.compare_part(part, ledger, &mut comparison).await?;
+            if self.dir.is_removed(part) {
+                Box::pin(check_removed(part, ledger, comparison.extract.floor())).await?;
+            } else {
+                self.compare_part(part, ledger, &mut comparison).await?;
+            }
         }
         if let Some(leaf) = comparison.doubtful {
             bail!(Fault::Undecidable(format!(
@@ -89,8 +97,19 @@ impl Verifier<'_> {
     }
 }
 
+/// Offline, only its manifest says when the leaves of a removed file were accepted.
+async fn check_removed(part: &Part, ledger: Ledger<'_>, floor: UnixMillis) -> anyhow::Result<()> {
+    let last = ledger.get(LeafIndex(part.tree_size - 1)).await?;
+    if last.stub.accepted_at < floor { Ok(()) } else { Err(changed(&part.path(), "is missing")) }
+}
+
 impl Comparison<'_> {
     fn compare(&mut self, found: &LedgerRecord, row: Row<'_>, part: &Part) -> anyhow::Result<()> {
+        // The offline check has compared its stub.
+        if self.extract.is_expired(found) || found.is_deleted() {
+            return Ok(());
+        }
+
         let leaf = found.leaf;
         let is_comparable = row[WITHHELD] == Cell::Boolean(found.is_withheld());
 

@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail, ensure};
 use muniment_core::roster::Roster;
 use muniment_core::trust::TrustFile;
 use muniment_core::verify::{Outcome, verify_checkpoint};
-use muniment_core::{LeafIndex, Stub};
+use muniment_core::{LeafIndex, Stub, UnixMillis, retention};
 use muniment_io::UsageError;
 use muniment_reader::DAY_MS;
 
@@ -37,6 +37,8 @@ pub struct Verified {
     pub tree_size: u64,
     /// How many of those are withheld.
     pub withheld: u64,
+    /// How many of them are in files before the floor that have been removed. They are not verified.
+    pub removed: u64,
     /// When the ledger accepted the last one.
     pub last_accepted_at_ms: u64,
     /// How many withheld leaves an amendment or new rules have since made readable. It is counted only online.
@@ -89,9 +91,14 @@ impl<'a> Verifier<'a> {
             let path = part.path();
             verified.rests_on_old_keys = check_signatures(part, &roster, trust)?;
 
-            let file = self.dir.open_file(&path, &part.file)?;
             let tree = GrowingTree::after(trust.suite, previous.replace(part))?;
-            check_rows(file, part, tree, &corrected, &mut verified).map_err(|error| damaged(&path, error))?;
+            if self.dir.is_removed(part) {
+                skip_removed(part, &mut verified)?;
+            } else {
+                let file = self.dir.open_file(&path, &part.file)?;
+                check_rows(file, part, tree, &corrected, &mut verified)
+                    .map_err(|error| damaged(&path, error))?;
+            }
 
             self.observer.progress("leaves verified", part.tree_size, self.dir.tree_size());
         }
@@ -102,6 +109,11 @@ impl<'a> Verifier<'a> {
             bail!(Fault::Undecidable(format!(
                 "{whole}, but corrections from leaf {covered} on are missing: run the export again"
             )));
+        }
+
+        // No signature shows the floor. But none can be younger than this.
+        if self.dir.floor().0 > verified.last_accepted_at_ms.saturating_sub(retention::AGE_MIN_MS) {
+            return Err(changed("_manifest", "states a floor that is less than three years old"));
         }
         Ok(verified)
     }
@@ -138,6 +150,17 @@ fn check_signatures(part: &Part, roster: &Roster, trust: &TrustFile) -> anyhow::
     Ok(valid.rests_on_old_keys)
 }
 
+/// The next file's tree continues from the manifest's, which its checkpoint covers.
+fn skip_removed(part: &Part, verified: &mut Verified) -> anyhow::Result<()> {
+    if part.accepted_day < verified.last_accepted_at_ms / DAY_MS {
+        return Err(changed(&part.path(), "is missing"));
+    }
+
+    verified.removed += part.tree_size - part.first_leaf;
+    verified.tree_size = part.tree_size;
+    Ok(())
+}
+
 fn check_rows(
     file: File,
     part: &Part,
@@ -158,7 +181,8 @@ fn check_rows(
         ensure!(stub.accepted_at.0 / DAY_MS == part.accepted_day, "leaf {leaf} belongs to another day");
 
         let is_own = stub.submitter.0 == part.identity.bureau && part.identity.acts_for.is_empty();
-        let is_readable = part.reads_all || is_own;
+        let is_expired = retention::is_expired(&stub, UnixMillis(part.floor_ms));
+        let is_readable = (part.reads_all || is_own) && !is_expired;
         ensure!(!is_withheld || !is_readable, "leaf {leaf} is withheld, although the bureau may read it");
 
         if let Some(current) = corrected.get(&leaf.0) {

@@ -49,6 +49,10 @@ impl<'a> ConfidentialLeaves<'a> {
         if part.counts.confidential == 0 {
             return Ok(false);
         }
+        // Only the removed file showed which of its leaves are confidential.
+        if self.dir.is_removed(part) {
+            return Ok(true);
+        }
 
         let bits = match self.bits.entry(part.first_leaf) {
             Entry::Occupied(known) => known.into_mut(),

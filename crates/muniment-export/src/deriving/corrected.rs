@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use anyhow::ensure;
-use muniment_core::LeafIndex;
+use muniment_core::{LeafIndex, retention};
 
 use crate::columnar::{Cell, Row, RowWriter};
 use crate::directory::{ExportDir, damaged, read_strictly};
 use crate::exporter::{Exporter, FILE_LEAVES};
 use crate::extract::{CurrentRecord, Extract};
 use crate::manifest::Derived;
-use crate::tables::records::{Rows, corrected_columns, leaf_of};
+use crate::tables::records::{Rows, corrected_columns, leaf_of, stub_of};
 
 /// Rows without their tree size, by leaf.
 pub(crate) type CorrectedRows = BTreeMap<u64, Row<'static>>;
@@ -80,6 +80,13 @@ impl Exporter<'_> {
             by_file.entry(path_of(0)).or_default();
         }
 
+        // The owner cannot remove expired reports from this table.
+        if derived.floor_ms < extract.floor().0 {
+            for path in derived.files.keys().filter(|path| path.starts_with("corrected/")) {
+                by_file.entry(path.clone()).or_default();
+            }
+        }
+
         let mut new_parts = self.dir.parts.iter().filter(|part| part.tree_size > leaves.start);
         if new_parts.any(|part| part.counts.corrections > 0) {
             for (leaf, row) in corrected_rows(extract, &self.rows, leaves.clone()).await? {
@@ -93,6 +100,10 @@ impl Exporter<'_> {
 
             let mut writer = RowWriter::new(self.dir.stage()?, &corrected_columns())?;
             for mut row in rows.into_values() {
+                if retention::is_expired(&stub_of(&row)?, extract.floor()) {
+                    continue;
+                }
+
                 row.push(Cell::Number(leaves.end));
                 writer.push(&row)?;
             }

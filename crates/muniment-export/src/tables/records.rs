@@ -67,6 +67,13 @@ pub(crate) fn leaf_of(row: &[Cell<'_>]) -> anyhow::Result<u64> {
     Ok(*leaf)
 }
 
+/// The stub of a row of either table.
+pub(crate) fn stub_of(row: &[Cell<'_>]) -> anyhow::Result<Stub> {
+    let Cell::Bytes(bytes) = &row[STUB] else { anyhow::bail!("a row has no stub") };
+    let bytes: [u8; Stub::LENGTH] = bytes.as_ref().try_into()?;
+    Ok(Stub::decode(&bytes)?)
+}
+
 /// A row without a body.
 pub(crate) fn stub_row(leaf: LeafIndex, stub: &Stub, is_withheld: bool) -> anyhow::Result<Row<'static>> {
     // Files are never rewritten, so they must not have a guess at a kind or a flag.

@@ -108,7 +108,7 @@ fn print_verified(cli: &Cli, verified: &Verified, is_online: bool) -> anyhow::Re
         return Ok(console::result(format_args!("{json:#}"))?);
     }
 
-    let Verified { ledger_id, bureau, tree_size, withheld, readable_since, .. } = verified;
+    let Verified { ledger_id, bureau, tree_size, withheld, removed, readable_since, .. } = verified;
     let unproven = if is_online {
         "the tables other than records and corrected"
     } else {
@@ -124,6 +124,12 @@ fn print_verified(cli: &Cli, verified: &Verified, is_online: bool) -> anyhow::Re
         lines.push((
             "note",
             format!("{readable_since} withheld leaves have become readable; a new export has them"),
+        ));
+    }
+    if *removed > 0 {
+        lines.push((
+            "note",
+            format!("{removed} leaves before the floor are in removed files, and are not verified"),
         ));
     }
     if verified.rests_on_old_keys {
