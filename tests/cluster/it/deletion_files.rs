@@ -255,6 +255,18 @@ fn a_crash_at_any_operation_of_a_deletion_loses_nothing_else() {
 }
 
 #[test]
+fn a_copy_discards_a_snapshot_that_ends_within_what_it_deletes() {
+    let mut copy = Node::with_entries(6);
+    copy.snapshot(24);
+    assert_eq!(copy.ledger.view.delete_reports(ALL, week(11), UnixMillis(0)).unwrap(), Deletion::Done);
+    assert_eq!(copy.ledger.view.certified_snapshot(), None);
+
+    let copy = copy.reopen();
+    assert_eq!(copy.segments(), [3, 4, 5, 6]);
+    check_sound(copy, 11);
+}
+
+#[test]
 fn a_missing_segment_above_the_floor_fails_every_check() {
     let peer = Node::with_entries(24).after_deleting(11);
     let uncovered = "the floor does not cover its leaf 29";

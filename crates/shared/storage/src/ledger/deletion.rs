@@ -9,7 +9,6 @@ use super::address::Address;
 use super::current::{CURRENT_FILE, Current};
 use super::deleted::Deleted;
 use super::file::LedgerFile;
-use super::files::Files;
 use super::snapshots::{DERIVED_FILE, DERIVING_FILE, Snapshots};
 use super::state_dump::{directory, names, size_of_name};
 use super::view::View;
@@ -107,27 +106,9 @@ impl View {
         }
     }
 
-    /// Removes the certified snapshot, and all state dumps but the recovery point's. This is for a copy, which
-    /// offers no snapshot and can fetch its state again. It would otherwise keep the one that it installed.
-    ///
-    /// # Errors
-    /// [`StorageError::Refused`] after [`Self::abandon_snapshots`], or a disk error.
-    pub fn discard_older_dumps(&self) -> Result<(), StorageError> {
-        let shared = &*self.shared;
-        let Files { disk, dir, .. } = &shared.files;
-        let _guard = shared.lock_snapshots()?;
-
-        // The snapshot goes first, so that a crash leaves none without its dump.
-        remove_both(&**disk, &dir.join(DERIVED_FILE))?;
-        disk.sync_dir(dir).at("flush directory", dir)?;
-
-        shared.snapshots.lock().certified = None;
-        *shared.older_dump.lock() = None;
-        shared.remove_other_dumps()
-    }
-
     /// Deletes the oldest of the segments before [`Self::first_needed_segment`]. The floor `before` must be in
-    /// force since `effective`. It blocks, so call it off the apply thread.
+    /// force since `effective`, which may be 0 for a copy that never replays from an older dump. It blocks, so
+    /// call it off the apply thread.
     ///
     /// A crash leaves each segment either whole or deleted. The next start removes the files of deleted ones.
     ///
@@ -172,6 +153,8 @@ impl View {
         let files = &self.shared.files;
         let disk = &*files.disk;
 
+        self.discard_snapshots_before(deleted)?;
+
         // A start must not fall back to an old dump that a crash brings back.
         let dumps = directory(&files.dir);
         disk.sync_dir(&dumps).at("flush directory", &dumps)?;
@@ -203,6 +186,31 @@ impl View {
         // After an earlier crash the files may reappear, until the next start removes them.
         let dir = files.dir.join("records").join(retention::CLASS.directory());
         disk.sync_dir(&dir).at("flush directory", &dir)
+    }
+
+    /// Removes the snapshots that end within the deleted segments. A member has none, but a copy keeps the one
+    /// that it installed.
+    fn discard_snapshots_before(&self, deleted: Deleted) -> Result<(), StorageError> {
+        let shared = &*self.shared;
+        let disk = &*shared.files.disk;
+        let dir = &shared.files.dir;
+
+        for name in [DERIVING_FILE, DERIVED_FILE] {
+            let path = dir.join(name);
+            let snapshot = Current::load_from(disk, &path)?;
+
+            if snapshot.is_some_and(|snapshot| snapshot.cursors.reports().segment < deleted.segments) {
+                // The snapshot goes first, so that a crash leaves none without its dump.
+                remove_both(disk, &path)?;
+                disk.sync_dir(dir).at("flush directory", dir)?;
+
+                let snapshots = Snapshots::load(disk, dir)?;
+                *shared.snapshots.lock() = snapshots;
+                shared.remove_other_dumps()?;
+            }
+        }
+
+        Ok(())
     }
 
     /// The leaf after the last report in the first `segments` segments, which must be among `leaves`.
