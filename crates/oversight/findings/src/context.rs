@@ -45,7 +45,7 @@ pub(crate) use self::closings::closed_case;
 pub(crate) use self::counting::Counting;
 use self::judge::Judge;
 pub(crate) use self::needs::Needs;
-use self::parallel::RowTotals;
+pub(crate) use self::parallel::RowTotals;
 use crate::follow_up::{Case, FollowUp};
 use crate::grants::Grants;
 use crate::licences::Licences;

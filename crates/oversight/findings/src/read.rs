@@ -17,7 +17,6 @@ use muniment_client::LedgerRecord;
 use muniment_core::terms::cited;
 use muniment_core::v1::{Period, Question};
 use muniment_core::{BureauNumber, Kind, LeafIndex, RulesVersion, UnixMillis};
-use muniment_reader::corrections::Correction;
 use muniment_reader::corrections::copies::{MISUSE, is_forgotten_misuse};
 use muniment_reader::governance::Governed;
 use muniment_reader::reads::{CONCURRENCY, days, from_day_of, get_each, is_permitted, of_kinds, scan_until};
@@ -33,7 +32,7 @@ use self::plan::Plan;
 pub use self::plan::is_found_by_name;
 use self::same_id::WantedIds;
 pub use self::same_id::spellings;
-use crate::context::{Context, Counting, Needs, closed_case};
+use crate::context::{Context, Counting, Needs, RowTotals, closed_case};
 use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
 use crate::known::Known;
@@ -224,10 +223,7 @@ impl<'a> Evaluator<'a> {
     /// Whether a record is a report whose other half may have expired.
     #[must_use]
     pub fn may_lack_half(&self, found: &LedgerRecord) -> bool {
-        let corrected = self.corrections().of(found).filter_map(Correction::new_start);
-        let earliest = corrected.fold(found.stub.occurred_at.min(found.stub.accepted_at), UnixMillis::min);
-
-        sort_of_report(found.stub.kind).is_some_and(|sort| self.context.may_lack_half(earliest, sort == 1))
+        self.context.may_lack_half(found)
     }
 
     /// The corrections that were read.
@@ -369,15 +365,17 @@ impl<'a> Evaluator<'a> {
         }
 
         for (other, granted_at) in context.untotalled(&counting) {
-            let totals = context.row_totals.entry(other).or_default();
+            let mut totals = RowTotals::default();
             let mut add = |found: &LedgerRecord| {
                 context.corrections.note_first(found);
-                if context.grants.is_under_quota(found) {
+                if context.grants.is_under_quota(found) && !context.is_left_out_of_recount(found, granted_at)
+                {
                     totals.add(found, &context.corrections);
                 }
                 Ok(())
             };
             is_permitted(scan_until(source, reports(other, granted_at), end, &mut add).await)?;
+            context.row_totals.insert(other, totals);
         }
 
         let recount = counting.finish(granted_at, context);

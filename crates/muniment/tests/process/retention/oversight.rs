@@ -93,8 +93,7 @@ fn a_new_audit_says_what_it_lacks_and_one_through_yearly_backups_lacks_nothing()
 fn a_store_forgets_deleted_reports_and_their_packages_still_verify() {
     const FOLLOW: &str = "muniment finding watch --once --store store";
 
-    let history =
-        History::with(&["hefei"], |ledger| ledger.appoint("hefei", &["ROLE_AUDITOR", "ROLE_SUPERVISOR"]));
+    let history = History::with(&["hefei"], |ledger| ledger.appoint("hefei", &["ROLE_SUPERVISOR"]));
     let Some(mut history) = history else { return };
     let old = history.old[0];
 

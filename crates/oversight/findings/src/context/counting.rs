@@ -115,7 +115,6 @@ impl Context {
         self.corrections.note_first(found);
 
         if let Some(judge) = Judge::new(self, found)
-            && !self.is_expired(found)
             && counting.contents.is_first(found, &self.corrections)
         {
             judge.count(grant, counting);
@@ -129,6 +128,10 @@ impl Judge<'_> {
         let LedgerRecord { leaf: report, stub, .. } = *self.found;
         let Some(stated) = Statement::of(self.stated) else { return };
         let Cited::Open(grant) = self.context.grants.cited(Some(recounted), report) else { return };
+        if self.context.is_left_out_of_recount(self.found, grant.granted.stub.accepted_at) {
+            return;
+        }
+
         let terms = grant.before(report);
 
         let is_by_consumer = self.context.owners.is_owner(stub.submitter, stated.parties[CONSUMER]);

@@ -154,8 +154,14 @@ impl Judge<'_> {
         }
 
         let reused_ids = self.context.reused_ids.get(&self.found.stub.submitter);
-        let is_corrected = flags == Verdict::NONE.with(Flag::S03)
+        let only_reuses_id = flags == Verdict::NONE.with(Flag::S03);
+        let is_corrected = only_reuses_id
             && reused_ids.is_some_and(|ids| ids.is_resolved(self.found, &self.context.corrections));
+
+        // The first report with that ID may have been corrected, and have expired since.
+        if only_reuses_id && !is_corrected && self.context.may_lack_half(self.found) {
+            return None;
+        }
 
         Some(Finding {
             bureau: Some(stated.submitter),

@@ -192,7 +192,7 @@ impl Report {
         report.is_unseen = report.other().owner.is_some_and(|bureau| !context.is_named(bureau, found));
 
         let earliest = UnixMillis(report.from_ms.min(report.accepted_ms));
-        report.may_lack_half = context.may_lack_half(earliest, report.is_delivery);
+        report.may_lack_half = context.is_near_floor(earliest, report.is_delivery);
         Some(report)
     }
 

@@ -34,7 +34,7 @@ fn accusations(model: &Model, caller: u32) -> BTreeSet<String> {
 
 #[test]
 fn a_follower_that_is_rebuilt_across_the_floor_invents_no_finding() {
-    for_each_seed(60, |seed| {
+    for_each_seed(100, |seed| {
         let mut random = Random(!seed);
         let upgraded = Some(history(seed)).filter(|model| model.rules >= RulesVersion::RETENTION);
         let mut model = upgraded.unwrap_or_else(|| with_rival(seed));
