@@ -99,7 +99,7 @@ fn size_of(path: &Path) -> usize {
 fn print_sizes(ledger: &AgingLedger, reports: usize) {
     for part in ["ledger/records/3y", "ledger/admissions", "ledger/world", "ledger", "lookup"] {
         let bytes = size_of(&ledger.bureaus.at("hefei/data").join(part));
-        print_note(&format!("{part}: {} bytes for each of {reports} reports", bytes / reports));
+        print_note(&format!("{part}: {bytes} bytes, {} for each of {reports} reports", bytes / reports));
     }
 }
 
@@ -119,7 +119,12 @@ fn the_longest_write_during_a_snapshot_and_during_the_deletion_of_a_year() {
     ledger.adopt_floor(3);
 
     measure(&mut ledger, "idle", |_| ());
-    measure(&mut ledger, "snapshot", |ledger| drop(ledger.run(back_up).expect_code(0)));
+    // A deletion takes up to three snapshots.
+    measure(&mut ledger, "snapshots", |ledger| {
+        for _ in 0..3 {
+            ledger.run(back_up).expect_code(0);
+        }
+    });
     measure(&mut ledger, "deletion", |ledger| {
         ledger.advance(31);
         for code in FOUNDERS {
