@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -29,7 +30,7 @@ const (
 var (
 	errRefused = errors.New("it is damaged, or names several persons: give one code, with the right length and " +
 		"check character, and without separators or quotes")
-	errOlder = errors.New("its `tag usage` can miss uses: name muniment 0.5.0 or later with -muniment")
+	errOlder = errors.New("its `tag usage` can miss uses: name muniment 0.6.0 or later with -muniment")
 )
 
 // A ledger searches for one bureau by running `muniment tag usage`, so that the portal and the
@@ -72,7 +73,7 @@ func findProgram(named string) (string, error) {
 	return "", errors.New("muniment is neither on PATH nor beside this program: give its path with -muniment")
 }
 
-// checkVersion fails with errOlder for a muniment before 0.5.0.
+// checkVersion fails with errOlder for a muniment before 0.6.0.
 func (l ledger) checkVersion(ctx context.Context) error {
 	output, err := l.run(ctx, "", "--version")
 	if err != nil {
@@ -83,7 +84,7 @@ func (l ledger) checkVersion(ctx context.Context) error {
 	if _, err := fmt.Sscanf(string(output), "muniment %d.%d", &major, &minor); err != nil {
 		return fmt.Errorf("%s --version printed %q: give the path of the program muniment", l.program, output)
 	}
-	if major == 0 && minor < 5 {
+	if major == 0 && minor < 6 {
 		return fmt.Errorf("%s: %w", l.program, errOlder)
 	}
 	return nil
@@ -120,6 +121,24 @@ func (l ledger) usages(ctx context.Context, userCode string, isExact bool) ([]us
 	return usages, nil
 }
 
+// floor returns the time before which reports have expired. It is the year 1970 if none have.
+func (l ledger) floor(ctx context.Context) (time.Time, error) {
+	output, err := l.run(ctx, "", append([]string{"retention", "status"}, l.connection(ctx)...)...)
+	if err != nil {
+		return time.Time{}, fmt.Errorf("%s retention status: %w", l.program, err)
+	}
+
+	var status struct {
+		Floor struct {
+			BeforeMs int64 `json:"before_ms"`
+		} `json:"floor"`
+	}
+	if err := json.Unmarshal(output, &status); err != nil {
+		return time.Time{}, fmt.Errorf("%s retention status: %w", l.program, err)
+	}
+	return time.UnixMilli(status.Floor.BeforeMs).UTC(), nil
+}
+
 // check searches for a code that nobody has, to see whether a search would succeed.
 func (l ledger) check(ctx context.Context) error {
 	_, err := l.usages(ctx, probeCode, true)
@@ -127,15 +146,21 @@ func (l ledger) check(ctx context.Context) error {
 }
 
 func (l ledger) options(ctx context.Context, isExact bool) []string {
-	options := []string{"--output=json", "--keys=" + l.settings.keys}
+	options := append(l.connection(ctx), "--keys="+l.settings.keys)
+	if isExact {
+		options = append(options, "--exact")
+	}
+	return options
+}
+
+// connection returns the options that every command takes.
+func (l ledger) connection(ctx context.Context) []string {
+	options := []string{"--output=json"}
 	if l.settings.contexts != "" {
 		options = append(options, "--config="+l.settings.contexts)
 	}
 	if l.settings.context != "" {
 		options = append(options, "--context="+l.settings.context)
-	}
-	if isExact {
-		options = append(options, "--exact")
 	}
 	if deadline, ok := ctx.Deadline(); ok {
 		// Rounded down, so that muniment can usually say why the ledger does not answer before it is killed.

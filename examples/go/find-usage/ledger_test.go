@@ -29,7 +29,7 @@ func newStandIn(t *testing.T) standIn {
 	script, err := filepath.Abs("testdata/muniment")
 	check(t, err)
 	check(t, os.Symlink(script, p.path()))
-	p.set("version", "muniment 0.5.0")
+	p.set("version", "muniment 0.6.0")
 	return p
 }
 
@@ -76,13 +76,13 @@ func TestAFailingOrOlderMunimentGivesNoList(t *testing.T) {
 		a.want("/v2/heartbeat", `200 {"status":"FAIL"`)
 	}
 	p.set("search", empty)
-	p.set("version", "muniment 0.4.0")
+	p.set("version", "muniment 0.5.0")
 	a.want(find, failed)
 	a.wantNoCodeLogged()
 	if !strings.Contains(a.stop(), "the context has no bureau") {
 		t.Errorf("the log lacks the cause:\n%s", a.stop())
 	}
-	s.wantNoStart("name muniment 0.5.0 or later", nil, "-muniment", p.path())
+	s.wantNoStart("name muniment 0.6.0 or later", nil, "-muniment", p.path())
 }
 
 func TestMunimentIsFoundBesideTheProgram(t *testing.T) {

@@ -99,6 +99,16 @@ func (s *service) usagePeriod(w http.ResponseWriter, _ *http.Request) {
 	}
 	startOf := func(year int) time.Time { return time.Date(year, time.January, 1, 0, 0, 0, 0, time.UTC) }
 	period := map[string]time.Time{"periodStart": startOf(years[0])}
+
+	floor, err := s.ledger.floor(r.Context())
+	if err != nil {
+		respond(w, http.StatusInternalServerError, problem{report("the ledger cannot be searched", err)})
+		return
+	}
+	if floor.After(period["periodStart"]) {
+		period["periodStart"] = floor
+	}
+
 	// Without an end, the period reaches to the present.
 	if end := startOf(years[len(years)-1] + 1).Add(-time.Millisecond); end.Before(time.Now()) {
 		period["periodEnd"] = end

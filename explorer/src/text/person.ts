@@ -38,6 +38,7 @@ export const PERSON_TEXT = table(
     gaps: {
       other_years: "Other years than those named above.",
       destroyed_key: "Years whose search key has been destroyed.",
+      expired: "Uses whose retention period has ended, which is at least three years. Their records are deleted.",
       unresolved: "An access that concerns you, but whose record is missing or withheld.",
       unowned_issuer: "Other bureaus’ uses of a licence whose issuer is not on this bureau’s list.",
       other_departments: "Records of this bureau’s other departments. Please ask the bureau itself.",
@@ -85,6 +86,7 @@ export const PERSON_TEXT = table(
     gaps: {
       other_years: "上述年份以外的记录。",
       destroyed_key: "查询密钥已销毁的年份。",
+      expired: "已过保存期限（至少三年）的使用情况，其记录已删除。",
       unresolved: "与您有关、但其记录缺失或无权查看的访问。",
       unowned_issuer: "签发机关不在本单位名单中的证照被其他单位使用的情况。",
       other_departments: "本单位其他部门的记录，请向本单位查询。",

@@ -12,6 +12,7 @@ use muniment_core::tag::{Person, TagKeys, Year};
 use muniment_core::v1::Side;
 use muniment_core::v1::record::Body;
 use muniment_core::{ActsFor, Flag, LeafIndex, UnixMillis};
+use muniment_io::utc;
 use muniment_reader::act::Tally;
 use muniment_reader::corrections::copies::content;
 use muniment_reader::statement::Statement;
@@ -115,7 +116,15 @@ impl Usage {
         let mut evaluator = Evaluator::of_submitter(source, UnixMillis(0), Some(keys.bureau())).await?;
         let mut search = Search::new(&mut evaluator, keys.bureau());
         let corrected = Box::pin(search.uses(tags)).await?;
-        let not_covered = gaps(keys, &history.destroyed, &search, source.acts_for());
+        let mut not_covered = gaps(keys, &history.destroyed, &search, source.acts_for());
+        let floor = source.floor().await?;
+        if floor.0 > 0 {
+            not_covered.push((
+                "expired",
+                format!("uses that were recorded before {}: their retention has ended", utc(floor)),
+            ));
+        }
+
         let has_records = !search.stated.is_empty();
 
         // A retry still has the values that were corrected in the first report, and so must not count.
