@@ -21,7 +21,14 @@ impl Context {
     /// Whether the recount of a grant leaves a report out. One that repeats an expired report, or delivers its rows,
     /// would seem to take them itself.
     pub(crate) fn is_left_out_of_recount(&self, found: &LedgerRecord, granted_at: UnixMillis) -> bool {
-        self.is_expired(found) || granted_at < self.floor && self.may_lack_half(found)
+        self.is_expired(found) || granted_at < self.floor && self.is_accepted_near_floor(found)
+    }
+
+    /// Whether a record is a report that was accepted so soon after the floor that an expired one may excuse it.
+    /// Its submitter chooses the claimed time, so that excuses nothing.
+    pub(crate) fn is_accepted_near_floor(&self, found: &LedgerRecord) -> bool {
+        let accepted_at = found.stub.accepted_at;
+        sort_of_report(found.stub.kind).is_some_and(|sort| self.is_near_floor(accepted_at, sort == 1))
     }
 
     /// Whether a record is a report that can have been paired with an expired one, in any of its versions.

@@ -159,7 +159,7 @@ impl Judge<'_> {
             && reused_ids.is_some_and(|ids| ids.is_resolved(self.found, &self.context.corrections));
 
         // The first report with that ID may have been corrected, and have expired since.
-        if only_reuses_id && !is_corrected && self.context.may_lack_half(self.found) {
+        if only_reuses_id && !is_corrected && self.context.is_accepted_near_floor(self.found) {
             return None;
         }
 

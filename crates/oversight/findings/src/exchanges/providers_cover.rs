@@ -50,7 +50,8 @@ pub(super) fn apply(exchange: &mut Exchange) {
 
 /// The expiry of a provider's report must not give the consumer's a finding.
 fn assume_expired_cover(exchange: &mut Exchange) {
-    let Some(consumer) = exchange.reports.first_mut().filter(|report| report.is_consumer) else { return };
+    let is_excused = |report: &&mut Report| report.is_consumer && report.is_accepted_near_floor;
+    let Some(consumer) = exchange.reports.first_mut().filter(is_excused) else { return };
 
     let removed =
         consumer.findings.extract_if(.., |finding| only_lacks_citation(finding) && !is_followed_up(finding));

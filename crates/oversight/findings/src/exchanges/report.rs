@@ -140,6 +140,9 @@ pub struct Report {
     /// Whether its other half may have expired.
     #[prost(bool, tag = "25")]
     pub(super) may_lack_half: bool,
+    /// Whether its time of acceptance alone shows that.
+    #[prost(bool, tag = "26")]
+    pub(super) is_accepted_near_floor: bool,
 }
 
 impl Report {
@@ -193,6 +196,7 @@ impl Report {
 
         let earliest = UnixMillis(report.from_ms.min(report.accepted_ms));
         report.may_lack_half = context.is_near_floor(earliest, report.is_delivery);
+        report.is_accepted_near_floor = context.is_accepted_near_floor(found);
         Some(report)
     }
 

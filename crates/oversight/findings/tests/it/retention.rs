@@ -24,11 +24,14 @@ impl Model {
         let record = Record {
             actor: Some(Actor { system: "system:test".to_owned(), ..Actor::default() }),
             occurred_at: Some(Time::at(UnixMillis(self.now))),
-            body: Some(proposal(floor)),
+            body: Some(proposal(floor, self.caller(AUDITOR).state.last_floor_decision())),
             ..Record::default()
         };
+        let decided = self.caller(AUDITOR).state.last_floor_decision();
         for bureau in [HEFEI, BOZHOU, WUHU] {
-            self.append(bureau, record.clone()).unwrap();
+            if self.caller(AUDITOR).state.last_floor_decision() == decided {
+                self.append(bureau, record.clone()).unwrap();
+            }
         }
 
         self.now += NOTICE_MS;
@@ -168,4 +171,18 @@ fn no_grant_is_called_unused_because_its_use_has_expired() {
     };
     assert!(review(2_000).unwrap_err().to_string().contains("may have expired"));
     assert_eq!(json!(review(90).unwrap())["grants"][0]["marks"], json!(["no_use_reported"]));
+}
+
+#[test]
+fn a_report_that_claims_a_time_near_the_floor_keeps_its_own_findings() {
+    let (mut model, grant) = granted(json!({"quota_rows": 100}));
+    let expired = model.add(BOZHOU, &access("consumer", "a", NOW, with(cites(grant), json!({"rows": 1}))));
+    model.expire_up_to(expired);
+
+    let too_many = with(cites(grant), json!({"rows": 900}));
+    let over_quota = model.add(BOZHOU, &access("consumer", "b", NOW, too_many));
+    let uncited = model.add(BOZHOU, &access("consumer", "c", NOW, json!({})));
+
+    let expected = [(over_quota, "over_quota".to_owned()), (uncited, "outside_grant".to_owned())];
+    assert_eq!(model.listed(AUDITOR), expected);
 }
