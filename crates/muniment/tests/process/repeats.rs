@@ -6,6 +6,7 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
+use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
 
@@ -124,6 +125,24 @@ fn replies_cases_and_licence_uses_whose_output_was_lost_are_written_once() {
         assert_eq!(count(ledger, kind), 1, "{line}");
         assert!(repeated.stderr.contains("an earlier run"), "{}", repeated.stderr);
     }
+}
+
+#[test]
+fn an_equal_command_after_more_than_a_week_is_a_new_event() {
+    let ledger = &Ledger::of_members("1");
+    let hold = json!({"legal_hold_set": {"data_set": "dataset:births", "ground": "Lawsuit"}});
+    fs::write(ledger.dir.join("hold.json"), hold.to_string()).unwrap();
+    lose_the_output(ledger, "hefei", "record submit hold.json");
+
+    let mut find = Command::new("find");
+    find.arg(&ledger.dir).args(["-path", "*/unconfirmed/*"]);
+    let saved = ended(&mut find).stdout.trim().to_owned();
+    let eight_days_ago = SystemTime::now() - Duration::from_hours(8 * 24);
+    File::open(&saved).unwrap().set_modified(eight_days_ago).unwrap();
+
+    printed(ledger, "hefei", "record submit hold.json");
+    assert_eq!(count(ledger, "legal_hold_set"), 2);
+    assert!(!fs::exists(saved).unwrap());
 }
 
 /// The lost suspension has ended, so reporting it as the result would leave the grant in force unnoticed.

@@ -3,9 +3,10 @@
 //! A command locks its file while it runs. So two equal commands that run at once do not take each other for a
 //! repeat, and a command that is killed leaves its file unlocked.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, DirEntry, File, OpenOptions};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use muniment_client::{Client, Prepared};
@@ -18,6 +19,8 @@ use crate::commands::record::encoded;
 
 const DIRECTORY: &str = "unconfirmed";
 const SUFFIX: &str = ".json";
+/// After this long, an equal command states a new event, and is no repeat.
+const AGE_MAX: Duration = Duration::from_hours(7 * 24);
 
 /// One saved record.
 pub(super) struct Unconfirmed {
@@ -53,7 +56,7 @@ impl Unconfirmed {
         })
     }
 
-    /// Finds and locks a record with this intent that no running command holds.
+    /// Finds and locks a record with this intent that no running command holds. Deletes all that are too old.
     pub(super) fn find(client: &Client, intent: &Intent) -> anyhow::Result<Option<(Self, Prepared)>> {
         let dir = directory(client)?;
         let entries = match fs::read_dir(&dir) {
@@ -64,6 +67,12 @@ impl Unconfirmed {
         let bucket = intent.bucket();
         for entry in entries {
             let entry = entry?;
+            if is_too_old(&entry) {
+                // In a shared directory, it may be another user's to delete.
+                fs::remove_file(entry.path()).ok();
+                continue;
+            }
+
             if !entry.file_name().as_encoded_bytes().starts_with(bucket.as_bytes()) {
                 continue;
             }
@@ -97,6 +106,11 @@ impl Unconfirmed {
 
 fn directory(client: &Client) -> anyhow::Result<PathBuf> {
     Ok(client.state_dir().context("the context has no state directory")?.join(DIRECTORY))
+}
+
+fn is_too_old(entry: &DirEntry) -> bool {
+    let saved_at = entry.metadata().and_then(|metadata| metadata.modified());
+    saved_at.is_ok_and(|time| time.elapsed().is_ok_and(|age| age > AGE_MAX))
 }
 
 /// Locks and reads a file. `None` if it belongs to another user or a running command, or has just been deleted.
