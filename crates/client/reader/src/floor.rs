@@ -42,9 +42,16 @@ pub fn parts(question: &Question, floor: UnixMillis) -> Vec<Question> {
     if parts.is_empty() || !reaches_before(question, floor) { vec![question.clone()] } else { parts }
 }
 
-/// The last of those parts, for a saved answer or a package, with a warning about what it leaves out.
+/// The last of those parts, for a saved answer or a package, with a warning about what it leaves out. A
+/// question about events before the floor stays as it is: an empty answer would seem to prove that there were none.
 #[must_use]
 pub fn one_part(question: &Question, floor: UnixMillis) -> (Question, Option<String>) {
+    let is_about_earlier_events =
+        question.occurred.is_some_and(|period| (1..=floor.0).contains(&period.to_ms));
+    if is_about_earlier_events {
+        return (question.clone(), None);
+    }
+
     match &parts(question, floor)[..] {
         [_, later] => {
             let warning = format!(
@@ -101,6 +108,16 @@ mod tests {
         assert_eq!(parts(&Question::default(), UnixMillis(0)), [Question::default()]);
         assert_eq!(one_part(&Question::default(), UnixMillis(0)), (Question::default(), None));
         assert_eq!(filters(None, UnixMillis(0)), [None]);
+    }
+
+    #[test]
+    fn evidence_about_events_before_the_floor_is_not_narrowed_to_nothing() {
+        let until = |to_ms| Question { occurred: Some(Period { from_ms: 10, to_ms }), ..Question::default() };
+
+        assert_eq!(one_part(&until(100), FLOOR), (until(100), None));
+        for to_ms in [101, 0] {
+            assert_eq!(one_part(&until(to_ms), FLOOR).0.accepted, Some(Period { from_ms: 100, to_ms: 0 }));
+        }
     }
 
     #[test]
