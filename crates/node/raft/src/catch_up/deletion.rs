@@ -89,7 +89,7 @@ fn is_healthy<R: Environment>(core: &Core<R>, files: &View) -> bool {
     let is_damaged = core.lifecycle.is_damaged() || files.is_damaged();
     let is_fetching = core.snapshots.catch_up.progress().is_some();
 
-    core.lifecycle.is_running() && !is_damaged && !is_fetching
+    core.lifecycle.is_running() && !is_damaged && !is_fetching && !snapshot_server::lacks_snapshot(core)
 }
 
 /// Removes the log's files from before the floor took effect. On a quiet ledger, one of them has years of
@@ -100,9 +100,10 @@ async fn clear_log<R: Environment>(
     floor: UnixMillis,
 ) -> Result<Deletion, StorageError> {
     let earlier = core.deletion.log_cut.lock().filter(|cut| cut.floor == floor);
+    let needed_bytes = core.limits.log_segment_bytes + core.limits.keep_free_bytes();
     let cut = match earlier {
         Some(cut) => cut,
-        None if core.space.available_bytes() < core.limits.log_segment_bytes => return Ok(AWAITS_SPACE),
+        None if core.space.available_bytes() < needed_bytes => return Ok(AWAITS_SPACE),
         None => {
             core.workers.log.write(Write::CleanSegment).await?;
 

@@ -53,7 +53,7 @@ pub(super) struct Database {
 
 impl Database {
     pub(super) fn open(dir: &Path, observers: &Arc<Observers>) -> Result<Self, DatabaseError> {
-        let bytes = bytes_in(dir) + bytes_in(&dir.join("blobs"));
+        let bytes = bytes_on_disk(dir);
         let _running =
             observers.watchdog.start_with_allowance(Duration::from_secs(bytes / OPENED_PER_SECOND));
 
@@ -126,6 +126,11 @@ impl Database {
         let _running = self.observers.watchdog.start();
         caught(operation).map_err(|why| self.fail(&why))
     }
+}
+
+/// The size of the database in `dir`.
+pub(super) fn bytes_on_disk(dir: &Path) -> u64 {
+    bytes_in(dir) + bytes_in(&dir.join("blobs"))
 }
 
 fn bytes_in(dir: &Path) -> u64 {

@@ -34,7 +34,11 @@ pub(super) fn keep_only(root: &Path, kept: &[LeafIndex]) -> io::Result<()> {
 
     // After a crash, no start takes the rest for a database.
     for (generation, _) in &others {
-        remove(&dir_of(root, *generation).join(MAIN_FILE))?;
+        let dir = dir_of(root, *generation);
+        if dir.join(MAIN_FILE).exists() {
+            remove(&dir.join(MAIN_FILE))?;
+            fs::File::open(dir)?.sync_all()?;
+        }
     }
     others.iter().try_for_each(|(_, path)| remove(path))
 }

@@ -14,7 +14,7 @@ use super::contents::Contents;
 use super::counts::Counts;
 use super::new_leaves::{NewLeaves, PROGRESS_LEAVES, read_stubs};
 use super::successor::Successor;
-use super::{Shared, State, open};
+use super::{Shared, State, database, generations, open};
 use crate::node::Node;
 use crate::refused::ApiResult;
 
@@ -65,6 +65,10 @@ impl Indexer {
     fn serve(&self, dir: &Path) -> Result<(), String> {
         let Some(view) = self.next_view() else { return Ok(()) };
         let (contents, mut counts) = open::open(dir, &self.shared, &view)?;
+        let newest = view.files.kept_from();
+        if newest > LeafIndex(0) {
+            self.remove_others(dir, &[contents.spans.generation, newest]);
+        }
         // An old view keeps its objects in memory, and its tables on disk.
         drop(view);
 
@@ -146,6 +150,14 @@ impl Indexer {
         let in_service = leaves.contents.spans.generation;
         let Some(generation) = self.kept_from().filter(|leaf| *leaf != in_service) else { return Ok(None) };
         self.remove_others(root, &[in_service, generation]);
+
+        // The successor is no larger, so it takes at most half of the free space.
+        let needed_bytes = 2 * database::bytes_on_disk(&generations::dir_of(root, in_service));
+        if self.node.status().disk_available_bytes < needed_bytes {
+            let why = "it has terms of deleted reports, and the disk has no room for a second index";
+            leaves.contents.spans.database.fail(why);
+            return Ok(None);
+        }
 
         std::thread::scope(|scope| {
             let (keep_running, running) = sync_channel(0);

@@ -64,15 +64,10 @@ pub(super) fn open(dir: &Path, shared: &Shared, view: &LedgerView) -> Result<(Co
 
     let newest = view.files.kept_from();
     let oldest = generations::oldest(dir).map_err(|error| error.to_string())?.unwrap_or(newest);
-    let opened = open_generation(dir, oldest, shared, view).or_else(|doubt| {
+    open_generation(dir, oldest, shared, view).or_else(|doubt| {
         move_aside(dir, &doubt).map_err(|error| error.to_string())?;
         open_generation(dir, newest, shared, view)
-    })?;
-
-    if newest > LeafIndex(0) {
-        remove_others(dir, &[opened.0.spans.generation, newest]).map_err(|error| error.to_string())?;
-    }
-    Ok(opened)
+    })
 }
 
 /// Opens or creates one database, and checks it against the ledger.
