@@ -46,6 +46,6 @@ wait_for_locks
 # Each pod has another host name, and restic thins the generations of each host apart.
 restic backup --host muniment .
 # shellcheck disable=SC2086 # several options
-restic forget --host muniment $KEEP --prune
+restic forget --host muniment --group-by host $KEEP --prune
 # Each day reads another part, so all data is read once in four weeks.
 restic check --read-data-subset "$(($(date +%s) / 86400 % 28 + 1))/28"
