@@ -91,7 +91,7 @@ func (s *service) findUsage(w http.ResponseWriter, r *http.Request) {
 	respond(w, http.StatusOK, map[string]any{"totalUsages": total, "usages": page})
 }
 
-func (s *service) usagePeriod(w http.ResponseWriter, _ *http.Request) {
+func (s *service) usagePeriod(w http.ResponseWriter, r *http.Request) {
 	years, err := s.years()
 	if err != nil {
 		respond(w, http.StatusInternalServerError, problem{report("the tag keys cannot be used", err)})
