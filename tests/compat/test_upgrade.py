@@ -49,6 +49,22 @@ class Scopes(unittest.TestCase):
         cluster.muniment("fuyang-health", "record", "list", programs=PROGRAMS)
 
 
+class Floor(unittest.TestCase):
+    def test_the_release_verifies_receipts_from_before_and_after_a_floor_s_adoption(self):
+        cluster = Cluster.bootstrap(scratch(self), PROGRAMS)
+        self.addCleanup(cluster.kill_all)
+        cluster.start_all()
+
+        body = {"side": "SIDE_PROVIDER", "provider": "org:a", "consumer": "org:b", "data_set": "id:c"}
+        cluster.submit("hefei", event("access_executed", body | {"exchange": "old"}), "--receipt", "old.txt")
+        vote = cluster.approve(cluster.json("hefei-admin", "retention", "propose", "--years=3"))
+        cluster.muniment("hefei", "receipt", "get", str(vote["leaf"]), "--out", "vote.txt")
+        cluster.submit("hefei", event("access_executed", body | {"exchange": "new"}), "--receipt", "new.txt")
+
+        for receipt in ("old.txt", "vote.txt", "new.txt"):
+            cluster.muniment("hefei", "verify", receipt, "--trust", "ledger/trust.json", programs=RELEASED)
+
+
 class UnderLoad(unittest.TestCase):
     """A new ledger of the release, to which each founder writes with the release's command line."""
 

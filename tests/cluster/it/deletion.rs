@@ -137,8 +137,8 @@ async fn members_that_have_deleted_different_amounts_rejoin_repair_and_restart()
 
     members.pass_days(1_200);
     let floor = UnixMillis(members.clock.now().0 - retention::AGE_MIN_MS - 60_000);
-    members.submit(2, 0, Some(retention::proposal(floor))).await;
-    members.submit(3, 0, Some(retention::proposal(floor))).await;
+    members.submit(2, 0, Some(retention::proposal(floor, LeafIndex(0)))).await;
+    members.submit(3, 0, Some(retention::proposal(floor, LeafIndex(0)))).await;
     let recent = members.submit(2, 5, None).await;
 
     let during_notice = members.cluster.node(1).delete_reports(ALL, UnixMillis(0)).await.unwrap();

@@ -6,9 +6,9 @@ use anyhow::{Context as _, bail};
 use chrono::{DateTime, Months};
 use clap::{Args, Subcommand, value_parser};
 use muniment_client::Client;
-use muniment_core::retention::{self, AGE_MIN_MS};
+use muniment_core::retention::{self, AGE_MIN_MS, Proposed};
 use muniment_core::v1::record::Body;
-use muniment_core::{RulesVersion, UnixMillis};
+use muniment_core::{LeafIndex, RulesVersion, UnixMillis};
 use muniment_io::{console, now, utc};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::{Floor, GetRetentionResponse};
@@ -62,7 +62,9 @@ async fn propose(client: &Client, arguments: &ProposeArguments) -> anyhow::Resul
     require_rules(client, RulesVersion::RETENTION).await?;
 
     let before = floor_for(arguments.years, now()).context("this machine's clock is wrong: correct it")?;
-    let body = retention::proposal(before);
+    let floors = client.retention(Freshness::Linearizable).await?;
+
+    let body = retention::proposal(before, LeafIndex(floors.last_decision_leaf));
     if let Some(notice) = notice(client, &body).await? {
         console::note(format_args!("notice: {notice}"))?;
     }
@@ -91,7 +93,8 @@ async fn cancel(client: &Client, output: OutputFormat) -> anyhow::Result<Exit> {
     }
 
     let in_force = UnixMillis(floors.floor.map_or(0, |floor| floor.before_ms));
-    proposal::submit(client, retention::proposal(in_force), output).await
+    let body = retention::proposal(in_force, LeafIndex(floors.last_decision_leaf));
+    proposal::submit(client, body, output).await
 }
 
 /// What a proposed floor says, whether or not it is the one in force.
@@ -104,7 +107,7 @@ pub(super) fn in_words(before: UnixMillis) -> String {
 
 /// What an approver must know, if a proposal lets more reports expire. A cancellation does not.
 pub(super) async fn notice(client: &Client, body: &Body) -> anyhow::Result<Option<String>> {
-    let Some(before) = retention::proposed(body) else { return Ok(None) };
+    let Some(Proposed { before, .. }) = retention::proposed(body) else { return Ok(None) };
     let in_force = client.floor(Freshness::Linearizable).await?;
 
     Ok((before > in_force).then(|| {

@@ -265,7 +265,7 @@ fn subject(record: Option<&Record>, bureaus: &Bureaus) -> String {
         }
         Some(Body::BureauSuspended(bureau)) => format!("suspend {}", bureaus.label(bureau.number)),
         Some(body @ Body::PolicyAdopted(policy)) => match retention::proposed(body) {
-            Some(before) => super::retention::in_words(before),
+            Some(floor) => super::retention::in_words(floor.before),
             None => MembershipDocument::of(body)
                 .map_or_else(|| format!("version {}", policy.version), about_members),
         },

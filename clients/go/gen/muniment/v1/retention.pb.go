@@ -83,9 +83,11 @@ type GetRetentionResponse struct {
 	// When the ledger accepted this node's oldest report, or 0 if it has none.
 	OldestReportMs uint64 `protobuf:"varint,5,opt,name=oldest_report_ms,json=oldestReportMs,proto3" json:"oldest_report_ms,omitempty"`
 	// Why this node still has expired reports, in a sentence. Only its own bureau's administrators get it.
-	Obstacle      string `protobuf:"bytes,6,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Obstacle string `protobuf:"bytes,6,opt,name=obstacle,proto3" json:"obstacle,omitempty"`
+	// The leaf that last adopted or cancelled a floor, or 0. A proposal must name it.
+	LastDecisionLeaf uint64 `protobuf:"varint,7,opt,name=last_decision_leaf,json=lastDecisionLeaf,proto3" json:"last_decision_leaf,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GetRetentionResponse) Reset() {
@@ -160,6 +162,13 @@ func (x *GetRetentionResponse) GetObstacle() string {
 	return ""
 }
 
+func (x *GetRetentionResponse) GetLastDecisionLeaf() uint64 {
+	if x != nil {
+		return x.LastDecisionLeaf
+	}
+	return 0
+}
+
 // A majority's decision that reports may be deleted.
 type Floor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -230,7 +239,7 @@ const file_muniment_v1_retention_proto_rawDesc = "" +
 	"\n" +
 	"\x1bmuniment/v1/retention.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\"F\n" +
 	"\x13GetRetentionRequest\x12/\n" +
-	"\bstale_ok\x18\x01 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\x8b\x02\n" +
+	"\bstale_ok\x18\x01 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\xb9\x02\n" +
 	"\x14GetRetentionResponse\x123\n" +
 	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12(\n" +
 	"\x05floor\x18\x02 \x01(\v2\x12.muniment.v1.FloorR\x05floor\x12,\n" +
@@ -238,7 +247,8 @@ const file_muniment_v1_retention_proto_rawDesc = "" +
 	"\fkept_from_ms\x18\x04 \x01(\x04R\n" +
 	"keptFromMs\x12(\n" +
 	"\x10oldest_report_ms\x18\x05 \x01(\x04R\x0eoldestReportMs\x12\x1a\n" +
-	"\bobstacle\x18\x06 \x01(\tR\bobstacle\"f\n" +
+	"\bobstacle\x18\x06 \x01(\tR\bobstacle\x12,\n" +
+	"\x12last_decision_leaf\x18\a \x01(\x04R\x10lastDecisionLeaf\"f\n" +
 	"\x05Floor\x12\x1b\n" +
 	"\tbefore_ms\x18\x01 \x01(\x04R\bbeforeMs\x12!\n" +
 	"\feffective_ms\x18\x02 \x01(\x04R\veffectiveMs\x12\x1d\n" +

@@ -36,10 +36,14 @@ pub(super) fn ask(
         Ok(leaves)
     });
 
-    leaves.map_err(|error| match error {
+    leaves.map_err(reason_of)
+}
+
+fn reason_of(error: QueryError) -> Reason {
+    match error {
         QueryError::Call(error) => error.reason().unwrap_or_else(|| panic!("{error}")),
         other @ QueryError::Answer { .. } => panic!("{other}"),
-    })
+    }
 }
 
 /// Waits until a member gives its administrator a reason, and checks that it still has the oldest reports.

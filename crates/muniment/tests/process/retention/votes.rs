@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use muniment_core::v1::record::Body;
-use muniment_core::{UnixMillis, retention};
+use muniment_core::{LeafIndex, UnixMillis, retention};
 use serde_json::{Value, json};
 
 use super::{AgingLedger, DAY_MS, History, NEW_MARKER};
@@ -39,7 +39,9 @@ fn assert_young_floor_is_refused(ledger: &AgingLedger) {
     ledger.run("muniment retention propose --years 2").expect_code(2);
 
     let before = UnixMillis(ledger.now_ms() - 1_095 * DAY_MS);
-    let Body::PolicyAdopted(proposal) = retention::proposal(before) else { panic!("it is a policy") };
+    let Body::PolicyAdopted(proposal) = retention::proposal(before, LeafIndex(0)) else {
+        panic!("it is a policy")
+    };
     let document = STANDARD.encode(&proposal.document);
     let record = json!({"policy_adopted": {"version": proposal.version, "document": document}});
 

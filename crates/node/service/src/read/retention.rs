@@ -52,6 +52,7 @@ pub(crate) async fn get_retention(
             kept_from_ms: kept_from_ms(&reader)?,
             oldest_report_ms: oldest_report.map_or(0, |time| time.0),
             obstacle: obstacle.unwrap_or_default(),
+            last_decision_leaf: view.state.last_floor_decision().0,
         })
     })
     .await

@@ -24,6 +24,8 @@ layout! {
         pub earlier: Option<Floor>,
         /// The newest floor, unless it was cancelled.
         pub latest: Option<Floor>,
+        /// The record that last adopted or cancelled a floor.
+        pub decided: LeafIndex,
     }
 }
 
@@ -45,6 +47,12 @@ impl Floors {
     pub fn before(floors: Option<&Self>, now: UnixMillis) -> UnixMillis {
         floors.and_then(|floors| floors.in_force(now)).map_or(UnixMillis(0), |floor| floor.before)
     }
+
+    /// The record that last adopted or cancelled a floor. It is 0 if none has.
+    #[must_use]
+    pub fn last_decision(floors: Option<&Self>) -> LeafIndex {
+        floors.map_or(LeafIndex(0), |floors| floors.decided)
+    }
 }
 
 impl LedgerState {
@@ -65,6 +73,12 @@ impl StateView {
     #[must_use]
     pub fn pending_floor(&self) -> Option<&Floor> {
         self.get::<Floors>(&())?.pending(self.head().accepted_at)
+    }
+
+    /// The leaf that a proposal of a floor must name.
+    #[must_use]
+    pub fn last_floor_decision(&self) -> LeafIndex {
+        Floors::last_decision(self.get(&()))
     }
 
     /// The time before which reports are expired. It is 0 without a floor.
