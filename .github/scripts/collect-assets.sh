@@ -3,7 +3,7 @@
 # on the results of `cargo xtask dist` and `cargo xtask image`.
 set -euo pipefail
 
-# The minimum in docs/internals/releasing.md.
+# The minimum in CONTRIBUTING.md.
 glibc=2.34
 
 fail() {

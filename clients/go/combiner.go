@@ -23,7 +23,7 @@ const (
 )
 
 // A combiner sends the attempts of concurrent single writes together. It works below the retries, so each record keeps
-// its own request ID and outcome. docs/reference/clients.md, "Combined calls", has the rules.
+// its own request ID and outcome. docs/clients/README.md, "Combined calls", has the rules.
 type combiner struct {
 	// call makes one call. It returns a reply for each submission, unless the call fails as a whole.
 	call func(context.Context, route, []submission) ([]reply, error)

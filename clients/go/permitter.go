@@ -11,7 +11,7 @@ import (
 // maxPermitSubmissions ends a call whose record passes every check, but fails its condition each time.
 const maxPermitSubmissions = 3
 
-// A permitter takes the steps of "Permits" in docs/reference/clients.md, for a [Client] or a fake.
+// A permitter takes the steps of "Permits" in docs/clients/README.md, for a [Client] or a fake.
 type permitter struct {
 	ledger SharingClient
 	// checksFirst is set for a fake, which does not judge the condition.

@@ -272,10 +272,8 @@ fn check_lock(locked: Result<(), TryLockError>) -> anyhow::Result<()> {
 }
 
 pub(crate) fn changed(path: &str, what: &str) -> anyhow::Error {
-    Fault::Changed(format!(
-        "{path} {what}: restore it from a copy, or see \"Repair\" in docs/reference/export.md"
-    ))
-    .into()
+    Fault::Changed(format!("{path} {what}: restore it from a copy, or see \"Repair\" in docs/analytics.md"))
+        .into()
 }
 
 /// The error for a file whose content cannot be used.

@@ -1,4 +1,4 @@
-//! The tables' columns and rows (`docs/reference/export.md`).
+//! The tables' columns and rows (`docs/analytics.md`).
 
 mod body;
 pub(crate) mod bureaus;

@@ -190,7 +190,7 @@ mod tests {
 
 This page is generated from `muniment --help`. To change it, edit the help text and run
 `MUNIMENT_UPDATE_DOCS=1 cargo test -p muniment --bin muniment`. See [errors](errors.md) for the reasons that
-a ledger returns, and the [glossary](../glossary.md) for terms.
+a ledger returns, and the [glossary](../concepts.md#glossary) for terms.
 ";
 
     /// The help of a command and its subcommands. Global options appear only at the top.

@@ -1,4 +1,4 @@
-// Which bureau owns a name (docs/reference/names.md).
+// Which bureau owns a name (docs/reference/rules.md).
 
 import type { BureauParties } from "../gen/muniment/v1/parties_pb";
 

@@ -1,4 +1,4 @@
-// The one spelling of typed text, as in the importer and the command line (docs/reference/names.md).
+// The one spelling of typed text, as in the importer and the command line (docs/reference/rules.md).
 
 import { identifierFault } from "./identifier";
 

@@ -175,7 +175,7 @@ impl Exports {
     }
 }
 
-/// Requires the checksum that `docs/reference/export.md` defines. The fuzzer can learn it from a comparison, so an
+/// Requires the checksum that `docs/analytics.md` defines. The fuzzer can learn it from a comparison, so an
 /// accepted file need not be a stored one.
 fn check_checksum(file: &[u8], mut content: Value) {
     let text = String::from_utf8_lossy(file);

@@ -1,4 +1,4 @@
-"""Plays the scenarios of docs/reference/retries.md against the client libraries."""
+"""Plays the scenarios of docs/reference/errors.md against the client libraries."""
 
 import collections
 import contextlib
@@ -17,7 +17,7 @@ from driver import LIBRARIES, Driver
 from ledger import Ledger
 from scenarios import SCENARIOS
 
-TABLE = Path(__file__).parents[3] / "docs/reference/retries.md"
+TABLE = Path(__file__).parents[3] / "docs/reference/errors.md"
 # Most of a scenario is waiting.
 SIDE_BY_SIDE = 6
 # On a busy machine, the default would cause elections that the scenarios do not expect.
@@ -26,7 +26,8 @@ SETTINGS = ["election_timeout_ms=2000"]
 
 def check_table() -> str:
     """Whether the documented scenarios are the ones that are played."""
-    rows = re.findall(r"^\| `([a-z-]+)` \|", TABLE.read_text(), re.MULTILINE)
+    section = TABLE.read_text().partition("### Scenarios\n")[2]
+    rows = re.findall(r"^\| `([a-z-]+)` \|", section, re.MULTILINE)
     if sorted(rows) == sorted(SCENARIOS):
         return "ok"
     print(f"{TABLE} and scenarios.py must have the same rows, each once; they differ in {set(rows) ^ set(SCENARIOS)}")

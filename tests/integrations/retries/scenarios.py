@@ -1,4 +1,4 @@
-"""The rows of the table in docs/reference/retries.md.
+"""The rows of the table in docs/reference/errors.md.
 
 A scenario is written for one library, and played for all of them side by side on one new ledger. `yield ACTION` waits
 until every library has come that far, and then runs the action once. It returns a remark for the report, if any. The

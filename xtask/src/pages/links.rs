@@ -1,4 +1,5 @@
 //! Every relative link in the repository's Markdown files leads to a file, and every `#anchor` to a heading.
+//! Every page of the manual that code or configuration cites exists.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,18 +9,23 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the tests are inside the repository")
 }
 
-/// The Markdown files below a directory. Walks the tree instead of asking git, so that it also works in a
-/// source archive. Skips build output and git's own files, and follows no symbolic link.
+/// The Markdown files below a directory.
 fn pages(dir: &Path) -> Vec<PathBuf> {
+    files(dir).into_iter().filter(|path| is_markdown(path)).collect()
+}
+
+/// The files below a directory. Walks the tree instead of asking git, so that it also works in a source
+/// archive. Skips build output and git's own files, and follows no symbolic link to a directory.
+fn files(dir: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).expect("the directory is readable") {
         let entry = entry.expect("the directory is readable");
         let path = entry.path();
         if entry.file_type().expect("the entry has a type").is_dir() {
             if !["target", ".git", "node_modules"].iter().any(|skipped| entry.file_name() == *skipped) {
-                found.extend(pages(&path));
+                found.extend(files(&path));
             }
-        } else if is_markdown(&path) {
+        } else {
             found.push(path);
         }
     }
@@ -118,6 +124,31 @@ fn every_relative_link_resolves() {
     assert!(pages(root()).contains(&root().join("docs/tutorial.md")), "the manual is among the pages");
     let broken = broken(root());
     assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
+}
+
+/// The paths of the form `docs/….md` in a text, outside URLs of other sites.
+fn cited_pages(text: &str) -> Vec<&str> {
+    let is_in_path = |c: char| c.is_ascii_alphanumeric() || "/-_.:".contains(c);
+    let words = text.split(|c| !is_in_path(c)).filter(|word| !word.starts_with("http"));
+
+    words.filter_map(|word| word.get(word.find("docs/")?..word.rfind(".md")? + ".md".len())).collect()
+}
+
+#[test]
+fn every_page_that_code_cites_exists() {
+    assert_eq!(cited_pages("See `../docs/a/b.md#c`, or https://example.org/docs/d.md."), ["docs/a/b.md"]);
+
+    // These are an earlier release's files, and this test's own examples.
+    let skipped = [root().join("tests/compat/releases"), root().join(file!())];
+    let sources = files(root()).into_iter().filter(|file| !skipped.iter().any(|path| file.starts_with(path)));
+
+    let mut missing = Vec::new();
+    for file in sources {
+        let Ok(text) = fs::read_to_string(&file) else { continue };
+        let gone = cited_pages(&text).into_iter().filter(|page| !root().join(page).exists());
+        missing.extend(gone.map(|page| format!("{}: {page}", file.display())));
+    }
+    assert!(missing.is_empty(), "no such pages:\n{}", missing.join("\n"));
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Sends the single writes of concurrent callers together (`docs/reference/clients.md`, "Combined calls").
+//! Sends the single writes of concurrent callers together (`docs/clients/README.md`, "Combined calls").
 //!
 //! This lies below the retries: a group has one attempt of each caller, and gives it what `Submit` would have.
 

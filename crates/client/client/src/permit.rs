@@ -1,5 +1,5 @@
 //! No record, no data: records an access or a licence's use before it is served, and only if it is allowed
-//! (`docs/reference/clients.md`, "Permits").
+//! (`docs/clients/README.md`, "Permits").
 
 mod denial;
 mod grants;

@@ -1,4 +1,4 @@
-//! The bureaus, their names, and who owns a name at a leaf (`docs/reference/names.md`).
+//! The bureaus, their names, and who owns a name at a leaf (`docs/reference/rules.md`).
 
 mod bureaus;
 mod owners;

@@ -237,7 +237,7 @@ fn a_callers_expiry_is_exported_and_one_command_renews_every_certificate() {
 
     leak(&bureaus, "hefei/clients/timestamp");
     bureaus.run("hefei", "munimentd setup issue hefei").expect_code(0);
-    let withdraw = block(include_str!("../../../../docs/central-gateway.md"), "withdraw");
+    let withdraw = block(include_str!("../../../../docs/gateway.md"), "withdraw");
     bureaus.admin("hefei", &withdraw.replace("gateway", "timestamp")).expect_code(0);
     assert_refused(&bureaus, "hefei");
 }

@@ -1,4 +1,4 @@
-//! Auditors without a member, using the commands in `docs/outside.md`.
+//! Auditors without a member, using the commands in `docs/audit.md`.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -16,7 +16,7 @@ use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, REPLICAS, TIMEOUT, wait_until};
 use crate::ledger::{json, now_ms};
 use crate::muniment::Ended;
 
-const PAGE: &str = include_str!("../../../../docs/outside.md");
+const PAGE: &str = include_str!("../../../../docs/audit.md");
 const MAJORITY: [&str; 2] = ["hefei", "bozhou"];
 const READ: &str = "muniment --context outside record list";
 const QUERY: &str = "/muniment.v1.LedgerService/Query";

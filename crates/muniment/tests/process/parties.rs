@@ -1,5 +1,5 @@
 //! Assigns names to owners and successors among real bureaus, using the commands in
-//! `docs/reference/names.md`.
+//! `docs/reference/rules.md`.
 
 use std::fs;
 
@@ -9,7 +9,7 @@ use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, block, official_code};
 use crate::ledger::{json, now_ms};
 use crate::muniment::Ended;
 
-const NAMES: &str = include_str!("../../../../docs/reference/names.md");
+const NAMES: &str = include_str!("../../../../docs/reference/rules.md");
 
 fn submit(bureaus: &Bureaus, code: &str, kind: &str, body: Value) -> Ended {
     let record =

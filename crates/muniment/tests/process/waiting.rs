@@ -15,7 +15,7 @@ use crate::ledger::{Ledger, json, munimentd, now_ms};
 use crate::licences::submit;
 use crate::muniment::{Ended, ended};
 
-const GUIDE: &str = include_str!("../../../../docs/waiting.md");
+const GUIDE: &str = include_str!("../../../../docs/sharing.md");
 
 /// Runs a command whose arguments have no spaces, in Anhui's time zone.
 fn run(ledger: &Ledger, bureau: &str, line: &str) -> Ended {
@@ -682,7 +682,8 @@ fn the_guide_runs_in_order() {
         number = output.lines().next().unwrap().rsplit(' ').next().unwrap().to_owned();
         output
     });
-    assert_eq!(GUIDE.matches("```sh").count(), labels.len());
+    let (_, section) = GUIDE.split_once("\n## What waits for me\n").unwrap();
+    assert_eq!(section.matches("```sh").count(), labels.len());
 
     assert!(listed.contains("muniment application show 1, then approve or refuse"), "{listed}");
     assert_eq!(approved.matches("2026-10-01..2026-10-07\n").count(), 2, "{approved}");

@@ -16,7 +16,7 @@
 //!   simply closed, because the chain may be valid without that certificate.
 //! - A certificate's role is part of its URI, not an extension. Released nodes refuse a role that they do not
 //!   know, but would ignore an extension, and with it the restriction.
-//! - An outside certificate must have the segment `outside` in its URI (`docs/outside.md`). This keeps
+//! - An outside certificate must have the segment `outside` in its URI (`docs/audit.md`). This keeps
 //!   certificates that were bound for other purposes from gaining access.
 //! - The peer port ignores the keys that the ledger revokes, so that consensus does not depend on the state.
 //! - Each CA's revocation list is accepted or refused on its own. Otherwise one bad list could block another that

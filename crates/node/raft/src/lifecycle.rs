@@ -28,7 +28,7 @@ pub enum NodeState {
     /// Serves reads, but neither votes nor signs, because its data may contradict what others signed.
     Halted(String),
     /// Its disk is older than what it acknowledged, voted or signed. It serves reads, but neither votes nor
-    /// signs until all peers have responded (`docs/internals/recovery.md`, "Rejoining after a rollback").
+    /// signs until all peers have responded (`docs/internals/consensus.md`, "Rejoining after a rollback").
     RolledBack(String),
     /// A storage failure, or a panic outside the rules. In production the process exits.
     Failed(String),

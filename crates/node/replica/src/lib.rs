@@ -1,5 +1,5 @@
 //! Copies of the ledger outside Raft: read replicas, backups, and archives after a lost majority.
-//! `docs/internals/copies.md` explains them.
+//! `docs/internals/storage.md` explains them.
 //!
 //! Guarantees: each copy checks what it is given, and applies entries with the code that members use
 //! ([`muniment_raft::standalone`]).

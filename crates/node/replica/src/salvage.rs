@@ -1,7 +1,7 @@
 //! Getting all that can be proven out of a backup or a stopped node's directory. The source is only read.
 //!
 //! An intact source is copied. Any other is rebuilt leaf by leaf, up to the largest signed root that its
-//! hashes lead to, with the help of the other sources' files and checkpoints (`docs/internals/copies.md`).
+//! hashes lead to, with the help of the other sources' files and checkpoints (`docs/internals/storage.md`).
 
 mod deleted;
 mod hashes;

@@ -1,4 +1,4 @@
-//! The server of the web explorer (`docs/explorer.md`), and of the console (`docs/console.md`).
+//! The server of the web explorer (`docs/console.md`), and of the console (`docs/console.md`).
 //!
 //! Owns: the embedded pages, who may call them, the relay of reads, and the console's writes and exports.
 //!

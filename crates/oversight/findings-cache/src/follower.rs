@@ -1,4 +1,4 @@
-//! Reads each record once, and keeps the results of each day (`docs/internals/follower.md`).
+//! Reads each record once, and keeps the results of each day (`docs/internals/storage.md`).
 //!
 //! It has no rules of its own. It counts what is plain, keeps the rest, and lets an
 //! [`Evaluator`](muniment_findings::Evaluator) judge the days whose results may have changed.

@@ -1,7 +1,7 @@
 //! Keeps the findings and totals of a ledger on disk, so that each record is read only once.
 //!
 //! Owns: the [`Follower`], which writes a [`Store`], and [`WithStore`], which takes each result from the store if that
-//! can answer, and otherwise from the ledger. `docs/internals/follower.md` has the design.
+//! can answer, and otherwise from the ledger. `docs/internals/storage.md` has the design.
 //!
 //! Guarantees: a stored result equals the direct one at the store's tree size, and says how far that is behind. A
 //! damaged, foreign or outdated store is rebuilt. A store is one more source of records, so it fails with

@@ -1,4 +1,4 @@
-//! Reads the results that a [`Follower`](crate::Follower) has published (`docs/internals/follower.md`).
+//! Reads the results that a [`Follower`](crate::Follower) has published (`docs/internals/storage.md`).
 //!
 //! A store is a cache. Whenever it cannot answer, the caller is told why, and the ledger is read directly.
 

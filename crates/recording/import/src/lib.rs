@@ -46,7 +46,7 @@
 //! ## Streams and small imports
 //!
 //! A file's rows go to a stream whose name is a keyed hash of the first row. The hash is reduced to 4,096
-//! possible names, so that hourly logs do not exhaust the ledger's stream limit (`docs/reference/limits.md`).
+//! possible names, so that hourly logs do not exhaust the ledger's stream limit (`docs/limits.md`).
 //! A department has 16, which begin with its certificate's prefix (`streams.rs`).
 //!
 //! A small import of rows with IDs looks them up with queries, instead of reading the cache (`history.rs`).

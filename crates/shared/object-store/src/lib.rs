@@ -1,4 +1,4 @@
-//! Keeps the large part of a ledger's state on disk (`docs/internals/state.md`).
+//! Keeps the large part of a ledger's state on disk (`docs/internals/storage.md`).
 //!
 //! Owns: the directory `state/`, its object stores, and the rule for when a partial dump and a store together
 //! are a state. It is the only crate that uses fjall.

@@ -1,4 +1,4 @@
-//! Who owns a name, and which names are one party (`docs/reference/names.md`).
+//! Who owns a name, and which names are one party (`docs/reference/rules.md`).
 
 use std::collections::BTreeMap;
 

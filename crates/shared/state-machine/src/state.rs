@@ -2,7 +2,7 @@
 //!
 //! It depends only on the log, and has a deterministic encoding. The ledger's derived leaves commit to its
 //! digest, and a restart begins with its dump. Whatever one bureau can make grow moves to an object store
-//! (`docs/internals/state.md`).
+//! (`docs/internals/storage.md`).
 
 mod base;
 mod cells;

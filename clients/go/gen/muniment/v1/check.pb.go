@@ -286,7 +286,7 @@ type CheckAccessResponse struct {
 	// The time at which the rules were evaluated, in milliseconds since 1970 UTC.
 	JudgedAtMs uint64 `protobuf:"varint,4,opt,name=judged_at_ms,json=judgedAtMs,proto3" json:"judged_at_ms,omitempty"`
 	// Whether every record that the check did not see is accepted after `judged_at_ms`. Only `settle` can make
-	// it true (docs/reference/clients.md, "Checked accesses").
+	// it true (docs/clients/README.md, "Checked accesses").
 	Settled bool `protobuf:"varint,5,opt,name=settled,proto3" json:"settled,omitempty"`
 	// Present if a stale check could not settle a recent time: the last settled one, at which the action is allowed
 	// too. Claim a span from it to `judged_at_ms`.

@@ -5640,7 +5640,7 @@ func (x *Word) GetLabel() string {
 }
 
 // A vocabulary (purposes, matters, licence types) comes into force. From rules version 3, the one named
-// `parties/<bureau number>` is that bureau's party list (docs/reference/names.md).
+// `parties/<bureau number>` is that bureau's party list (docs/reference/rules.md).
 type VocabularyAdopted struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name, 1 to 64 bytes.

@@ -213,7 +213,7 @@ type ListDossiersResponse struct {
 	Proof *PageProof `protobuf:"bytes,4,opt,name=proof,proto3" json:"proof,omitempty"`
 	// Where the next page starts. Absent on the last page.
 	NextLeaf *uint64 `protobuf:"varint,5,opt,name=next_leaf,json=nextLeaf,proto3,oneof" json:"next_leaf,omitempty"`
-	// The bureaus that have started more dossiers than a node keeps (docs/reference/limits.md). Their newest
+	// The bureaus that have started more dossiers than a node keeps (docs/limits.md). Their newest
 	// ones are missing.
 	IncompleteBureaus []uint32 `protobuf:"varint,6,rep,packed,name=incomplete_bureaus,json=incompleteBureaus,proto3" json:"incomplete_bureaus,omitempty"`
 	unknownFields     protoimpl.UnknownFields

@@ -1,4 +1,4 @@
-//! Membership changes (`docs/internals/membership.md`).
+//! Membership changes (`docs/internals/consensus.md`).
 
 pub(crate) mod driver;
 pub(crate) mod learners;

@@ -1,4 +1,4 @@
-//! The feed: what a member serves to its bureau's replicas and backups (`docs/internals/copies.md`).
+//! The feed: what a member serves to its bureau's replicas and backups (`docs/internals/storage.md`).
 
 pub(crate) mod messages;
 pub(crate) mod server;

@@ -1,6 +1,6 @@
 //! The rollback check at startup. Before a node takes part in Raft again, it asks the others what they have
 //! seen of its durable state. A disk that was rolled back or wiped loses acknowledgements, votes and
-//! signatures, and such a node could undo what a majority relied on (`docs/internals/recovery.md`, "Rollback
+//! signatures, and such a node could undo what a majority relied on (`docs/internals/consensus.md`, "Rollback
 //! detection"). `health/rejoin.rs` handles a detected loss.
 
 use std::sync::Arc;

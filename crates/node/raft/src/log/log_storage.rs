@@ -101,7 +101,7 @@ impl<Rt: AsyncRuntime> RaftLogStorage<TypeConfig<Rt>> for LogStorage<Rt> {
     }
 
     /// Saves the commit mark with the next group. Restarted members request it in their rollback check
-    /// (`docs/internals/recovery.md`, "Rollback detection").
+    /// (`docs/internals/consensus.md`, "Rollback detection").
     async fn save_committed(&mut self, committed: Option<RaftLogId>) -> Result<(), io::Error> {
         self.reads.tail.note_committed(committed);
         Ok(())

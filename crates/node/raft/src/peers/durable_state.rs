@@ -1,6 +1,6 @@
 //! The votes, acknowledgements and signatures that this node has seen from each peer. A member whose disk was
 //! rolled back or wiped has lost this durable state. Its peers still know it, and report it before that
-//! member takes part again (`health/rollback_check.rs`, `docs/internals/recovery.md`, "Rollback detection").
+//! member takes part again (`health/rollback_check.rs`, `docs/internals/consensus.md`, "Rollback detection").
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -12,7 +12,7 @@ use crate::store::Blob;
 /// A clock may be set back by this much without any day being judged again.
 const CLOCK_STEP_MS: u64 = 60_000;
 
-/// Why a day's results may have changed. `docs/internals/follower.md` has the days that each cause concerns.
+/// Why a day's results may have changed. `docs/internals/storage.md` has the days that each cause concerns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
     /// A plain record was counted.

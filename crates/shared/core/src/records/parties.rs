@@ -1,4 +1,4 @@
-//! Party lists: the vocabularies by which a majority assigns names to a bureau (`docs/reference/names.md`).
+//! Party lists: the vocabularies by which a majority assigns names to a bureau (`docs/reference/rules.md`).
 
 use thiserror::Error;
 

@@ -1,4 +1,4 @@
-//! The canonical spelling of text that people type and programs log (`docs/reference/names.md`).
+//! The canonical spelling of text that people type and programs log (`docs/reference/rules.md`).
 //!
 //! The ledger compares bytes. The importer, the command line and the explorer use these functions so that one
 //! name always has the same bytes. The rules never call them, because Unicode's tables differ between builds.

@@ -174,7 +174,7 @@ impl Nemesis {
 
     /// Replaces the node's disk with an empty one, and may cut its power again before it has rejoined. The
     /// other members have been up for a while, so they remember its votes, acknowledged entries and
-    /// signatures (`docs/internals/recovery.md`).
+    /// signatures (`docs/internals/consensus.md`).
     async fn wipe_disk(&mut self, victim: NodeId) {
         let fault_lock = Arc::clone(&self.fault_lock);
         let _exclusive = fault_lock.write().await;

@@ -1,4 +1,4 @@
-//! Invitations, admissions, removals and their completion (`docs/internals/membership.md`).
+//! Invitations, admissions, removals and their completion (`docs/internals/consensus.md`).
 
 use muniment_core::checkpoint::Checkpoint;
 use muniment_core::handover::Handover;

@@ -20,7 +20,7 @@ import muniment.v1.Submit.SubmitEachResponse;
 
 /**
  * Sends the single writes of concurrent callers over one connection together, as "Combined calls"
- * in {@code docs/reference/clients.md} describes. Thread-safe.
+ * in {@code docs/clients/README.md} describes. Thread-safe.
  *
  * <p>It has no thread or timer. The first caller of a group waits until the group is due, and sends
  * it. So interceptors see the call in that caller's context.

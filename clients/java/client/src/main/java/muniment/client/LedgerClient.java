@@ -32,7 +32,7 @@ public interface LedgerClient extends AutoCloseable {
    *
    * <p>The client dates the record, and cites the grant of an access that cites none. The access's
    * rows count against the grant's quota at once, so concurrent callers cannot exceed it. "Permits"
-   * in {@code docs/reference/clients.md} has the steps, which share one deadline.
+   * in {@code docs/clients/README.md} has the steps, which share one deadline.
    *
    * <p>If the call fails or is interrupted when its record may be in the ledger, the client
    * corrects that as not served, in the background. {@link #close} waits for this as for any write.

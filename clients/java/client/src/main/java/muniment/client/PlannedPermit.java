@@ -11,7 +11,7 @@ import muniment.v1.RecordOuterClass.Side;
 
 /**
  * One call of {@link LedgerClient#permit}, for the real client and the fake. "Permits" in {@code
- * docs/reference/clients.md} specifies the steps.
+ * docs/clients/README.md} specifies the steps.
  */
 final class PlannedPermit {
   private static final int SUBMISSIONS_MAX = 3;

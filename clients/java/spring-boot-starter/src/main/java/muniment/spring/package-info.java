@@ -1,2 +1,2 @@
-/** The Spring Boot starter. {@code docs/clients/spring.md} lists its properties and beans. */
+/** The Spring Boot starter. {@code docs/clients/java.md} lists its properties and beans. */
 package muniment.spring;
