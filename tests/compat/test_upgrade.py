@@ -57,7 +57,8 @@ class Floor(unittest.TestCase):
 
         body = {"side": "SIDE_PROVIDER", "provider": "org:a", "consumer": "org:b", "data_set": "id:c"}
         cluster.submit("hefei", event("access_executed", body | {"exchange": "old"}), "--receipt", "old.txt")
-        vote = cluster.approve(cluster.json("hefei-admin", "retention", "propose", "--years=3"))
+        vote = cluster.json("hefei-admin", "retention", "propose", "--years=3")
+        cluster.muniment("bozhou-admin", "proposal", "approve", str(vote["leaf"]), "--yes")
         cluster.muniment("hefei", "receipt", "get", str(vote["leaf"]), "--out", "vote.txt")
         cluster.submit("hefei", event("access_executed", body | {"exchange": "new"}), "--receipt", "new.txt")
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::part::Outcome;
-use crate::{compat, python, tools};
+use crate::{compat, gateway, python, tools};
 
 pub(crate) const FOLDER: &str = "tests/integrations/export";
 
@@ -16,11 +16,16 @@ pub(crate) fn export(root: &Path) -> Outcome {
         "test_guide",
         "test_contents",
         "test_faults",
+        "test_floor",
         "test_kills",
         "test_scheduled_export",
         "test_stored_exports",
     ];
-    unittest(root, &modules, &[]).unwrap_or_else(|error| Outcome::broken(&error))
+    let run = || {
+        tools::debian_packages(&[("faketime", "faketime")], "faketime")?;
+        unittest(root, &modules, &[])
+    };
+    run().unwrap_or_else(|error| Outcome::broken(&error))
 }
 
 pub(crate) fn spark(root: &Path) -> Outcome {
@@ -34,7 +39,7 @@ pub(crate) fn spark(root: &Path) -> Outcome {
 fn unittest(root: &Path, modules: &[&str], more_packages: &[(&str, &str)]) -> Result<Outcome, String> {
     let interpreter = tools::python(root, &[&[DUCKDB, compat::YAML], more_packages].concat())?;
 
-    // The tests of releases' exports are beside the stored releases.
-    let folders = [FOLDER, compat::FOLDER];
+    // The tests of releases' exports are beside the stored releases. The gateways' harness moves clocks.
+    let folders = [FOLDER, compat::FOLDER, gateway::FOLDER];
     Ok(python::unittest(interpreter, &folders, modules, &tools::long_programs()?, &[]))
 }

@@ -108,7 +108,8 @@ pub(crate) const PARTS: &[Part] = &[
         .local(&[PYTHON])
         .system(&["faketime"]),
     part("export", analytics::export, "the Parquet export in DuckDB, and kills of it and of the audit")
-        .local(&[PYTHON]),
+        .local(&[PYTHON])
+        .system(&["faketime"]),
     part("spark", analytics::spark, "the export's queries on a Spark cluster").local(&[PYTHON, "Spark"]),
     part("monitoring", monitoring::test, "the alerts about findings and cases").local(&["Prometheus"]),
     part("web", explorer::browser, "the explorer, the console and the verifier in Chromium")
