@@ -38,7 +38,8 @@ export const PERSON_TEXT = table(
     gaps: {
       other_years: "Other years than those named above.",
       destroyed_key: "Years whose search key has been destroyed.",
-      expired: "Uses whose retention period has ended, which is at least three years. Their records are deleted.",
+      expired:
+        "Uses whose retention period has ended, which is at least three years. Their records are deleted.",
       unresolved: "An access that concerns you, but whose record is missing or withheld.",
       unowned_issuer: "Other bureaus’ uses of a licence whose issuer is not on this bureau’s list.",
       other_departments: "Records of this bureau’s other departments. Please ask the bureau itself.",

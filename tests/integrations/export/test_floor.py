@@ -8,9 +8,9 @@ from unittest import mock
 
 from engines import DuckDb
 from exported_ledger import DAY_MS, ExportedLedger, access
+from harness import with_clock
 
 from cluster import ENVIRONMENT, wait_until
-from harness import with_clock
 
 DAY_S = 86_400
 OLD_DAYS = 1_200
