@@ -56,6 +56,7 @@ fn the_services_have_the_methods_that_a_server_implements() {
         "muniment.v1.LedgerService/GetMembers",
         "muniment.v1.LedgerService/GetReceipt",
         "muniment.v1.LedgerService/GetRecord",
+        "muniment.v1.LedgerService/GetRetention",
         "muniment.v1.LedgerService/GetStatistics",
         "muniment.v1.LedgerService/ListDossiers",
         "muniment.v1.LedgerService/ListParties",
