@@ -12,12 +12,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use muniment_client::Client;
-use muniment_core::Reason;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{AccessExecuted, Record};
 use muniment_proto::submission::Level;
+use serde_json::json;
 
-use super::AgingLedger;
+use super::{AgingLedger, DATA_SET};
 use crate::bureaus::{FOUNDERS, block_on};
 use crate::muniment::print_note;
 
@@ -47,18 +47,11 @@ fn write_year(ledger: &mut AgingLedger) -> usize {
 
 /// Writes one record, and returns how long its commit took.
 async fn timed_write(client: &Client, record: &Record) -> Duration {
-    loop {
-        let prepared = client.prepare(record.clone()).unwrap();
-        let began = Instant::now();
+    let prepared = client.prepare(record.clone()).unwrap();
+    let began = Instant::now();
 
-        match client.submit(&prepared, Level::Committed).await {
-            Ok(_) => return began.elapsed(),
-            // The clock has just been moved.
-            Err(error) => {
-                assert!(matches!(error.reason(), Some(Reason::ClientClock | Reason::Expired)), "{error}")
-            }
-        }
-    }
+    client.submit(&prepared, Level::Committed).await.unwrap();
+    began.elapsed()
 }
 
 /// Writes one record after another during an action, and prints the longest write.
@@ -118,6 +111,11 @@ fn the_longest_write_during_a_snapshot_and_during_the_deletion_of_a_year() {
     ledger.advance(1_100);
     ledger.adopt_floor(3);
 
+    // A move of the clock delays a write too. So a hold keeps the reports until the clock has settled.
+    ledger.appoint("wuhu", &["ROLE_SUPERVISOR"]);
+    let hold = ledger.submit("wuhu", json!({"legal_hold_set": {"data_set": DATA_SET, "ground": "Audit"}}));
+    ledger.pass_notice();
+
     measure(&mut ledger, "idle", |_| ());
     // A deletion takes up to three snapshots.
     measure(&mut ledger, "snapshots", |ledger| {
@@ -126,7 +124,7 @@ fn the_longest_write_during_a_snapshot_and_during_the_deletion_of_a_year() {
         }
     });
     measure(&mut ledger, "deletion", |ledger| {
-        ledger.advance(31);
+        ledger.submit("wuhu", json!({"legal_hold_lifted": {"hold": {"index": hold}}}));
         for code in FOUNDERS {
             ledger.wait_deleted(&format!("{code}/data"), last_segment);
         }
