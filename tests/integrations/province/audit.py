@@ -16,6 +16,7 @@ from licences import CONFLICT
 GOVERNANCE = re.compile("bureau_|certificate_|member_|vocabulary_|rule_set_|policy_|derived|anchor")
 # The fields that the truth knows of a record which a program made.
 KNOWN_FIELDS = {
+    "ledger_read": (),
     "access_executed": ("side", "exchange", "provider", "consumer", "data_set", "purpose", "outcome"),
     "annotated": ("note",),
     "application_withdrawn": ("application",),

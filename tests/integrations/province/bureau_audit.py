@@ -10,6 +10,7 @@ from engines import QUERIES, DuckDb
 from followers import Followers
 from harness import Json
 from registry import CITIZENS
+from truth import Action
 
 # What a command says if it cannot use its store, or if that is not current.
 WITHOUT_STORE = ("directly", "BEHIND")
@@ -39,7 +40,6 @@ class BureauAudit:
             self.audit.figures("the supervisor's stored reconciliation", report)
         else:
             self.applications()
-            self.citizens()
 
     def _compare(self, what: str, true: Iterable[Hashable], said: Iterable[Hashable]) -> None:
         self.audit.compare(f"{self.bureau}'s {what}", true, said)
@@ -142,6 +142,7 @@ class BureauAudit:
         self._compare("monthly late paperwork", true, said.elements())
 
     def citizens(self) -> None:
+        """Each lookup is recorded, which puts the stores behind."""
         named = self.audit.named
         true = [(named(it.leaf), it.use) for it in self.truth.actions if it.use and it.bureau == self.bureau]
         for issuer, holder, use in self.truth.licence_uses:
@@ -152,6 +153,8 @@ class BureauAudit:
         keys = f"--keys={self.ledger.machine(self.bureau)}/tag-keys"
         for person in CITIZENS:
             usage = self.ledger.json(self.bureau, "tag", "usage", keys, stdin=f"cn-id:{person}")
+            self.truth.add(Action("a citizen asks", self.bureau, "ledger_read", {}))
+
             for row in usage["uses"]:
                 said.append((named(row["leaf"]), (person, row["current"]["used_by"], row["current"]["what"])))
 

@@ -191,6 +191,8 @@ class Province:
         self.followers.catch_up()
         for bureau in self.followers.readers:
             BureauAudit(audit, self.followers, bureau).check_all()
+        for bureau in self.ledger.offices:
+            BureauAudit(audit, self.followers, bureau).citizens()
         audit.conclude()
 
     def go_to_court(self) -> None:
