@@ -73,7 +73,7 @@ func TestPortableRowsAreNotAppendedAgainInALaterWindow(t *testing.T) {
 		ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		opts ...grpc.CallOption,
 	) error {
-		if write, ok := request.(*munimentv1.SubmitRequest); ok && strings.Contains(string(write.Record.Record), "held") {
+		if write, ok := request.(*munimentv1.SubmitEachRequest); ok && strings.Contains(write.String(), "held") {
 			hold.Do(func() {
 				close(isHeld)
 				select {
@@ -90,7 +90,11 @@ func TestPortableRowsAreNotAppendedAgainInALaterWindow(t *testing.T) {
 	held := s.accesses(1)[0]
 	held.Actor.Terminal = "held" + held.Actor.Terminal
 	id := s.commit(held)
-	<-isHeld
+	select {
+	case <-isHeld:
+	case <-time.After(patience):
+		t.Fatal("the interceptor has not seen the relay's write")
+	}
 	stop := runRelay(t, s.localRelay())
 	s.drain()
 	stop()
