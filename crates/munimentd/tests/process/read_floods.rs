@@ -85,6 +85,7 @@ fn requests(leaves: &Leaves) -> Vec<(&'static str, Value)> {
         ("GetConsistencyProof", json!({"fromSize": 1})),
         ("GetCheckpoint", json!({})),
         ("GetStatistics", json!({})),
+        ("GetRetention", json!({})),
         ("GetBureau", json!({"number": 1})),
         ("ListParties", json!({})),
         ("CountHoldings", json!({"bureau": 1})),
