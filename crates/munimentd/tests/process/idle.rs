@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::future::join_all;
+use h2::client::SendRequest;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-use tokio::io::AsyncReadExt as _;
 use tokio::net::TcpStream;
+use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_rustls::client::TlsStream;
 
@@ -23,18 +25,28 @@ const OPEN_MAX: usize = 2_500;
 const SPARE: usize = 500;
 /// Connections that are made at a time.
 const AT_A_TIME: usize = 64;
-/// The handshake timeout also closes a connection that is silent afterwards, so make it outlast this test.
+/// The handshake timeout would close the silent connections, so make it outlast this test.
 const SETTINGS: [&str; 2] = ["client.connections_per_bureau_max=2500", "client.handshake_timeout_ms=600000"];
 /// How long a new connection may wait behind the silent ones. It takes a second on an idle machine.
 const NEWCOMER_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long to wait for a refused connection to be closed.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Returns the connection if its member has not closed it.
-async fn still_open(mut stream: TlsStream<TcpStream>) -> Option<TlsStream<TcpStream>> {
-    match timeout(CLOSE_TIMEOUT, stream.read(&mut [0; 1024])).await {
-        Ok(Ok(0) | Err(_)) => None,
-        Ok(Ok(_)) | Err(_) => Some(stream),
+/// A connection that answers pings, and sends no request. A member closes any other after 30 s.
+struct Idle {
+    driver: JoinHandle<Result<(), h2::Error>>,
+    _requests: SendRequest<Bytes>,
+}
+
+impl Idle {
+    async fn begin(stream: TlsStream<TcpStream>) -> Option<Self> {
+        let (requests, connection) = h2::client::handshake(stream).await.ok()?;
+        Some(Self { driver: tokio::spawn(connection), _requests: requests })
+    }
+
+    /// Returns the connection if its member has not closed it.
+    async fn still_open(mut self) -> Option<Self> {
+        timeout(CLOSE_TIMEOUT, &mut self.driver).await.is_err().then_some(self)
     }
 }
 
@@ -71,12 +83,13 @@ async fn ten_thousand_idle_connections_cost_others_no_call_and_cause_no_election
     let diallers = [0, 1, 2].map(|member| ledger.dialler(2, member));
     // From here, a refusal appears after the handshake. A connection with no handshake slot fails during it.
     let connected: Vec<_> = futures::stream::iter((0..3 * idle).map(|number| diallers[number % 3].clone()))
-        .map(|dialler| async move { dialler.dial().await.ok() })
+        .map(|dialler| async move { Idle::begin(dialler.dial().await.ok()?).await })
         .buffer_unordered(AT_A_TIME)
         .filter_map(std::future::ready)
         .collect()
         .await;
-    let open: Vec<_> = join_all(connected.into_iter().map(still_open)).await.into_iter().flatten().collect();
+    let open: Vec<_> =
+        join_all(connected.into_iter().map(Idle::still_open)).await.into_iter().flatten().collect();
     let allowed = idle.min(OPEN_MAX);
     assert_eq!(open.len(), 3 * allowed, "of {} that were tried", 3 * idle);
     for member in 0..3 {
