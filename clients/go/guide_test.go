@@ -36,7 +36,7 @@ func TestGrpcurlVerifiesAMemberThatWasSetUpByEitherGuide(t *testing.T) {
 		return command
 	}
 	script := "mkdir public\n"
-	page := testenv.RepositoryFile(t, "docs/reference/by-hand.md")
+	page := testenv.RepositoryFile(t, "tests/packaging/by-hand.md")
 	for _, block := range regexp.MustCompile("(?s)```sh (?:founder|once|take)\n(.*?)```").FindAllSubmatch(page, -1) {
 		script += string(block[1])
 	}

@@ -6,7 +6,7 @@
 #     sed -e '1,/^spec:/d' -e 's/^  //' alerts.yaml > rules.yaml
 #
 # The runbook links lead to the pages that the release archive installs. If you serve them on the web, replace the
-# prefix: see docs/operate/README.md.
+# prefix: see docs/operate/monitoring.md.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:

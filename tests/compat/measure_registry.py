@@ -60,7 +60,7 @@ def resident(serial: int) -> str:
 
 def write_registry(home: Path, rows: int) -> None:
     """A registry for the manual's mapping. Of 100 licences, two are revoked and one is suspended."""
-    guide = (Path(__file__).parents[2] / "docs/import.md").read_text().replace("permit-serial:", "licence:")
+    guide = (Path(__file__).parents[2] / "docs/licences.md").read_text().replace("permit-serial:", "licence:")
     (mapping,) = re.findall(r'```toml\n(name = "licence-registry".*?)```', guide, re.DOTALL)
     # A use without consent then gets L02, which shows that its licence was found.
     (home / "registry.toml").write_text(mapping.replace("[body]", "[body]\nconsent_required = { constant = 'true' }"))

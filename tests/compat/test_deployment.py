@@ -179,7 +179,7 @@ class Deployed:
         for metric in AFTER_A_FAULT:
             self.assertIn(f"`{metric}`", (ROOT / "docs/reference/metrics.md").read_text())
         for metric in OMITTED_AT_0:
-            self.assertIn(f"`{metric}`", (ROOT / "docs/reference/operations.md").read_text())
+            self.assertIn(f"`{metric}`", (ROOT / "docs/operate/monitoring.md").read_text())
 
 
 globals().update(fixture.for_each(fixture.SINCE_0_4, Deployed))

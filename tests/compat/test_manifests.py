@@ -21,7 +21,7 @@ from cluster import ENVIRONMENT, directory, event, run, wait_until
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
 ROOT = Path(__file__).resolve().parents[2]
 ACCESS = {"side": "SIDE_PROVIDER", "provider": "org:a", "consumer": "org:b", "data_set": "dataset:c"}
-# What docs/reference/bridge.md has an operator write.
+# What docs/gateway.md has an operator write.
 BRIDGE_CONTEXTS = """\
 current = "bridge"
 
@@ -77,7 +77,7 @@ class Deployment:
             target.chmod(0o400)
 
     def create_volumes(self):
-        """The Secrets and the ConfigMap of docs/reference/by-hand.md, and the release's data and backup."""
+        """The Secrets and the ConfigMap of tests/packaging/by-hand.md, and the release's data and backup."""
         self.fill("muniment-founding", {"founding": "founding", "trust.json": "trust.json"})
         self.fill("muniment-keys", {key.name: key for key in self.home.glob("ledger/bozhou/keys/*")})
         self.fill("muniment-tls", {"tls.crt": "bozhou/node.pem", "tls.key": "bozhou/node.key"})
@@ -170,7 +170,7 @@ class Manifests(Deployment):
         self.wait_for_probes(name, container)
 
     def start_unit(self):
-        """Installs Hefei's member as docs/reference/by-hand.md does, and starts it."""
+        """Installs Hefei's member as tests/packaging/by-hand.md does, and starts it."""
         root, own = self.home / "roots/server", self.home / "ledger/hefei"
         shutil.copytree(own / "keys", root / "etc/muniment/keys")
         for file in (own / "node.pem", own / "node.key", self.home / "ledger/founding"):
@@ -245,7 +245,7 @@ class Clients(Deployment):
         (self.volume(volume) / "contexts.toml").write_text(contexts.replace("muniment.hefei.example:7443", endpoint))
 
     def start_bridge(self, name, role, pod, container, config):
-        """Writes the configuration and the context of docs/reference/bridge.md, and waits for the probes."""
+        """Writes the configuration and the context of docs/gateway.md, and waits for the probes."""
         root, stored = self.home / "roots" / name / container["name"], bridge.Bridge(self.cluster, name)
         secret = next(volume["secret"] for volume in pod["volumes"] if volume["name"].endswith("client"))
         self.fill_client(secret["secretName"], role, BRIDGE_CONTEXTS.replace('"/', f'"{root}/'), "tls.crt", "tls.key")
@@ -354,10 +354,10 @@ class CurrentClients(Clients):
 
 
 class LimitedClients(CurrentClients):
-    """The same, with a limited certificate from docs/reference/by-hand.md in each Secret."""
+    """The same, with a limited certificate from tests/packaging/by-hand.md in each Secret."""
 
     def issue(self, role):
-        (commands,) = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "docs/reference/by-hand.md").read_text())
+        (commands,) = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "tests/packaging/by-hand.md").read_text())
         variables = {"TRUST_DOMAIN": "hefei.dev.anhui.example", "ROLE": role, "NAME": role}
         run(["bash", "-euo", "pipefail", "-c", commands], self.home / "ledger/hefei", "", 0, ENVIRONMENT | variables)
         return f"hefei/{role}"

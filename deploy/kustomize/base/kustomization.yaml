@@ -1,4 +1,4 @@
-# One bureau's member. An overlay names its namespace, its node and its image; `docs/reference/by-hand.md` makes the Secrets and
+# One bureau's member. An overlay names its namespace, its node and its image. `munimentd setup deploy` writes the Secrets and
 # the ConfigMap that it mounts.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -153,7 +153,7 @@ class CentralGateway(unittest.TestCase):
         response = self.central.get("/hefei/lawyers/1", credentials("tax"), *stated("http:hefei-lawyers"))
         self.assertEqual((response.status, response.headers["X-Request-Id"]), (503, None))
         # `munimentd setup issue` does not sign with the CAs of `munimentd dev`.
-        commands = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "docs/reference/by-hand.md").read_text())[0]
+        commands = re.findall(r"(?s)```sh job\n(.*?)```", (ROOT / "tests/packaging/by-hand.md").read_text())[0]
         job = {"TRUST_DOMAIN": "hefei.dev.anhui.example", "ROLE": "reporter", "NAME": "central"}
         run(["bash", "-ec", commands], self.ledger.home / "ledger/hefei", environment=ENVIRONMENT | job)
         self.central.install_certificate("hefei", "central")

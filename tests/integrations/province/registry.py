@@ -44,7 +44,7 @@ class Registry:
             self.unused[status] += [licence] if serial >= len(CITIZENS) else []
             for kind in ["licence_issued", "licence_revoked"][: 1 + (status == REVOKED)]:
                 self.change(licence, kind)
-        guide = re.findall(r'(?s)```toml\n(name = "licence-registry".*?)```', (ROOT / "docs/import.md").read_text())
+        guide = re.findall(r'(?s)```toml\n(name = "licence-registry".*?)```', (ROOT / "docs/licences.md").read_text())
         mapping = guide[0].replace("bureau:hefei", ISSUER).replace("permit-serial:", "licence:")
         (ledger.home / "registry.toml").write_text(mapping)
 

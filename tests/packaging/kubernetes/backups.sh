@@ -4,7 +4,7 @@
 back_up() {
   local begun completed
   begun=$(date +%s)
-  typed kubernetes.md backup hefei | tee "$work/backup.log"
+  typed deployment.md backup hefei | tee "$work/backup.log"
   grep --quiet '^intact: part ' "$work/backup.log"
   completed=$(get hefei muniment-0 7445 /metrics | awk '/^muniment_backup_timestamp_seconds / { printf "%d", $2 }')
   ((completed >= begun))
@@ -13,10 +13,10 @@ back_up() {
 # The backup was made after the load and before fuyang joined.
 restore_member() {
   local last restored
-  typed kubernetes.md discard hefei
+  typed deployment.md discard hefei
   [ -z "$(volume hefei data-muniment-0)" ]
   overlay hefei next restore
-  typed kubernetes.md restore hefei | tee "$work/restore.log"
+  typed deployment.md restore hefei | tee "$work/restore.log"
   restored=$(grep --only-matching --perl-regexp 'restored \K[0-9,]+(?= leaves)' "$work/restore.log" | tr --delete ,)
   last=$(sed -n 's/^index //p' "$work"/load/*[0-9] | sort --numeric-sort | tail --lines 1)
   ((restored > last))

@@ -9,9 +9,9 @@ start_bridge() {
   local member
   member=$(identity hefei)
   overlay hefei "$VERSION" bridge
-  typed ../reference/bridge.md certificate hefei
-  typed ../reference/bridge.md configure hefei
-  typed ../reference/bridge.md apply hefei
+  typed "$by_hand" bridge-certificate hefei
+  typed "$by_hand" bridge-configure hefei
+  typed "$by_hand" bridge-apply hefei
   [ "$(identity hefei)" = "$member" ]
 }
 
@@ -34,7 +34,7 @@ has_audited_reads() {
     grep --only-matching '"consumer": *"k8s:admin"' | wc --lines)" = "$audited_reads" ]
 }
 deliver_audit_events() {
-  API_SERVERS=$api_server/32 typed ../reference/bridge.md webhook hefei
+  API_SERVERS=$api_server/32 typed "$by_hand" bridge-webhook hefei
   audited_api_server >"$work/audited.log" 2>&1 &
   trap 'kill $!; wait; tail --lines 5 "$work/audited.log"; kubectl --namespace hefei logs muniment-bridge-0' EXIT
   eventually 90 audited /readyz
@@ -52,7 +52,7 @@ redeliver_audit_events() {
   grep '"username":"admin"' audit.log >reads.log
   [ "$(wc --lines <reads.log)" = "$audited_reads" ]
   echo "{\"kind\": \"EventList\", \"items\": [$(paste --serial --delimiters , reads.log)]}" >reads.json
-  typed ../reference/bridge.md restart hefei
+  typed "$by_hand" bridge-restart hefei
   eventually 60 post_audit_events reads.json
   bridge_metrics | tee "$work/bridge.metrics" | grep '^muniment_bridge_rejects_bytes{source="audit"} 0$'
   muniment --context hefei record import reads.log --mapping bridge/configuration/audit.toml
@@ -74,7 +74,7 @@ resources: [gateway.yaml]
 components: [$(realpath --relative-to "$directory" "$root/deploy/kustomize/examples/gateway-check")]
 images: [{ name: muniment, newName: localhost/muniment, newTag: $VERSION }]
 END
-  GATEWAY=exchange typed ../reference/bridge.md check hefei
+  GATEWAY=exchange typed "$by_hand" bridge-check hefei
   kubectl apply --kustomize "$directory"
   kubectl --namespace exchange rollout status deployment/gateway --timeout 2m
   pod=$(kubectl --namespace exchange get pods --selector app=gateway --output 'jsonpath={.items[0].metadata.name}')

@@ -133,17 +133,17 @@ doctor() {
   kubectl --namespace hefei exec muniment-0 -- /usr/bin/munimentd doctor
 }
 adds_export() {
-  typed_from export.md deploy hefei
+  typed_from ../analytics.md schedule hefei
   kubectl apply --kustomize hefei/deploy
   # A scheduled run would compete with this one for the lock.
   kubectl --namespace hefei patch cronjob muniment-export --patch 'spec: {suspend: true}'
 
-  typed_from export.md run hefei
+  typed_from ../analytics.md run hefei
   kubectl --namespace hefei wait job/first-export --for condition=Complete --timeout 4m ||
     { kubectl --namespace hefei logs job/first-export; return 1; }
 }
 admits_analyst() {
-  typed_from export.md analyst hefei
+  typed_from ../analytics.md analyst hefei
   kubectl --namespace hefei wait pod/analyst --for 'jsonpath={.status.phase}=Succeeded' --timeout 2m ||
     { kubectl --namespace hefei logs analyst; return 1; }
 }
@@ -159,7 +159,7 @@ adds_console() {
   "$lab" load "$work/proxy.tar"
   web_certificate .
   CODE=hefei CONSOLE=https://console.example ISSUER=https://127.0.0.1:9 OAUTH2_PROXY_CLIENT_SECRET=secret \
-    bash -euc "$(block console.md deploy) --proxy-image $tag"
+    bash -euc "$(block deployment.md console) --proxy-image $tag"
   without_provider hefei
   munimentd setup deploy hefei
   kubectl apply --kustomize hefei/deploy
@@ -193,7 +193,7 @@ allows_grants_and_lookups() {
     /usr/bin/muniment --config /etc/muniment/console/contexts.toml)
 
   muniment --config hefei/contexts.toml tag keys hefei/tag-keys --from 2026
-  CODE=hefei bash -euc "$(block console.md grants); $(block console.md lookups)"
+  CODE=hefei bash -euc "$(block deployment.md grants); $(block deployment.md lookups)"
   kubectl apply --kustomize hefei/deploy
   kubectl --namespace hefei rollout status deployment/muniment-console --timeout 2m
 

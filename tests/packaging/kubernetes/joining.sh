@@ -4,17 +4,17 @@
 join_ledger() {
   local leaf
   member_file fuyang 4 fourth-bureau
-  typed ../reference/by-hand.md founder fuyang
+  typed "$by_hand" founder fuyang
   mkdir --parents "$work/hefei/fuyang/keys"
   cp "$work/fuyang/keys/join-request" "$work/hefei/fuyang/keys/"
-  leaf=$(MUNIMENT_CONTEXT=hefei-admin typed members.md invite hefei | awk '$1 == "leaf" { print $2 }')
-  MUNIMENT_CONTEXT=wuhu-admin LEAF=$leaf typed members.md approve wuhu
+  leaf=$(MUNIMENT_CONTEXT=hefei-admin typed setup.md invite hefei | awk '$1 == "leaf" { print $2 }')
+  MUNIMENT_CONTEXT=wuhu-admin LEAF=$leaf typed setup.md approve wuhu
   cp "$work"/hefei/{fuyang.invitation,trust.json} "$work/fuyang/"
-  typed ../reference/by-hand.md join fuyang
-  typed ../reference/by-hand.md kubernetes fuyang
-  typed ../reference/by-hand.md ready fuyang
-  MUNIMENT_CONTEXT=hefei-admin typed members.md wait hefei
-  typed ../reference/by-hand.md check fuyang
+  typed "$by_hand" join fuyang
+  typed "$by_hand" kubernetes fuyang
+  typed "$by_hand" ready fuyang
+  MUNIMENT_CONTEXT=hefei-admin typed setup.md wait hefei
+  typed "$by_hand" check fuyang
 }
 
 # Four members need three signatures, so no receipt is possible without fuyang's. Leaves hefei stopped.

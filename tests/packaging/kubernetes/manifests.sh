@@ -60,7 +60,7 @@ suits_other_software() {
 
 valid() {
   local oldest
-  oldest=$(sed -n 's/^The manifests need Kubernetes \([0-9.]*\) .*/\1/p' "$root/docs/operate/kubernetes.md")
+  oldest=$(sed -n 's/^The manifests need Kubernetes \([0-9.]*\) .*/\1/p' "$root/docs/operate/deployment.md")
   "$python" - "${oldest:?the guide names no minimum version}" "$work"/*.yaml <<'PYTHON'
 import sys, yaml
 from kubernetes_validate.utils import SchemaNotFoundError, ValidationError, all_versions, validate

@@ -26,11 +26,11 @@ reaches_all() {
 }
 
 admits_only_callers() {
-  CALLERS=10.90.0.128/25 typed_from kubernetes.md open hefei
+  CALLERS=10.90.0.128/25 typed_from deployment.md open hefei
   eventually 30 is_closed "${clients[hefei]}"
   is_open "${peers[hefei]}"
 
-  CALLERS=10.90.0.128/25,$outside/32 typed_from kubernetes.md open hefei
+  CALLERS=10.90.0.128/25,$outside/32 typed_from deployment.md open hefei
   eventually 30 is_open "${clients[hefei]}"
 
   sed --in-place '/^clients_from/d' hefei/deploy.toml
@@ -38,7 +38,7 @@ admits_only_callers() {
   kubectl apply --kustomize hefei/deploy
   eventually 30 is_closed "${clients[hefei]}"
 
-  typed_from kubernetes.md open hefei
+  typed_from deployment.md open hefei
   eventually 30 is_open "${clients[hefei]}"
 }
 

@@ -41,7 +41,7 @@ renews_released() {
 }
 
 deletes_replaced_secrets() {
-  NAMESPACE=audit typed_from kubernetes.md delete-secrets fuyang
+  NAMESPACE=audit typed_from deployment.md delete-secrets fuyang
 
   # The overlay's Secrets are left, and no others. The time-stamp job's is in its own namespace.
   kubectl get --kustomize "$released/deploy" --output name | grep ^secret/ | grep --invert-match timestamp | sort >secrets.wanted

@@ -3,7 +3,7 @@
 
 read_service=muniment-read.hefei.svc.cluster.local:7443
 
-scale() { REPLICAS=$1 typed kubernetes.md scale hefei; }
+scale() { REPLICAS=$1 typed deployment.md scale hefei; }
 has_replicas() { [ "$(kubectl --namespace hefei get pods --selector app.kubernetes.io/name=muniment-replica --output name | wc --lines)" = "$1" ]; }
 replica_metric() { # ORDINAL PATTERN: the sum of that replica's matching series
   get hefei "muniment-replica-$1" 7445 /metrics | awk -v pattern="^$2" '$0 ~ pattern { sum += $2 } END { printf "%d\n", sum }'
@@ -14,10 +14,10 @@ has_served_over() { [ "$(reads_served "$1")" -gt "$2" ]; } # ORDINAL COUNT
 add_replicas() {
   local member
   member=$(identity hefei)
-  typed ../reference/by-hand.md certificate hefei
+  typed "$by_hand" certificate hefei
   overlay hefei "$VERSION"
-  typed kubernetes.md apply hefei
-  typed ../reference/by-hand.md context hefei
+  typed deployment.md apply hefei
+  typed "$by_hand" context hefei
   (cd "$work/hefei" && muniment context set replicas-only --endpoint "$read_service" \
     --certificate service.pem --key service.key --ca ca.pem --trust trust.json --bureau 1)
   kubectl --namespace hefei wait statefulset/muniment-replica --for 'jsonpath={.status.readyReplicas}=1' --timeout 90s
@@ -53,7 +53,7 @@ scale_under_reads() {
   reads_on hefei-read
 
   scale 3
-  typed kubernetes.md apply hefei
+  typed deployment.md apply hefei
   [ "$(kubectl --namespace hefei get statefulset muniment-replica --output 'jsonpath={.spec.replicas}')" = 3 ]
   local ordinal
   for ordinal in 0 1 2; do eventually 60 has_served_over "$ordinal" 0; done
@@ -94,7 +94,7 @@ replica_follows() { # BUREAU: the replica serves a record that this bureau write
 reset_replica() {
   local before
   before=$(volume hefei data-muniment-replica-0)
-  POD=muniment-replica-0 typed kubernetes.md reset hefei
+  POD=muniment-replica-0 typed deployment.md reset hefei
   eventually 60 has_new_volume hefei data-muniment-replica-0 "$before"
   replica_follows wuhu
 }

@@ -8,6 +8,8 @@ set -euo pipefail
 # Whatever is mounted from here on is gone with this process.
 [ -n "${OWN_MOUNTS:-}" ] || OWN_MOUNTS=1 exec unshare --mount "$0" "$@"
 root=$(cd "$(dirname "$0")/../../.." && pwd)
+# Relative to docs/operate, as the names of all pages here.
+by_hand=../../tests/packaging/by-hand.md
 work=$(mktemp --directory)
 disk=$work/disk home=/srv/hefei
 cgroups=$work/cgroups cgroup=$work/cgroups/muniment-systemd-$$
@@ -51,7 +53,7 @@ make_disk() {
   cp --recursive "$root/deploy/systemd" "$disk/srv/deploy"
   mkdir "$disk/srv/founding" "$disk$home"
   {
-    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/reference/by-hand.md"
+    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/tests/packaging/by-hand.md"
     echo 'BUREAUS=hefei PEER_ADDRESS=127.0.0.1:7444 CLIENT_ADDRESS=127.0.0.1:7443 DEPLOY=/srv/deploy'
   } >"$disk$home/member.env"
 }
@@ -170,25 +172,25 @@ restart() {
   typed upgrade.md restart-server && goes_on && [ "$(of_service MainPID)" != "$before" ]
 }
 rotate() {
-  typed ../reference/by-hand.md rotate-server && eventually 20 server bash -euc '
+  typed "$by_hand" rotate-server && eventually 20 server bash -euc '
     [ "$(openssl s_client -connect 127.0.0.1:7444 </dev/null 2>/dev/null | openssl x509 -noout -serial)" = \
       "$(openssl x509 -in /etc/muniment/node.pem -noout -serial)" ]'
 }
 renew() {
   local before
   before=$(cat "$disk$home/service.pem")
-  typed ../reference/by-hand.md renew && [ "$(cat "$disk$home/service.pem")" != "$before" ] && goes_on &&
+  typed "$by_hand" renew && [ "$(cat "$disk$home/service.pem")" != "$before" ] && goes_on &&
     server muniment --context hefei-admin cluster status
 }
 no_second_ca() {
-  mv "$disk$home/ca.key" "$work/ca.key" && ! typed ../reference/by-hand.md founder && [ ! -e "$disk$home/ca.key" ] &&
+  mv "$disk$home/ca.key" "$work/ca.key" && ! typed "$by_hand" founder && [ ! -e "$disk$home/ca.key" ] &&
     mv "$work/ca.key" "$disk$home/ca.key" && goes_on
 }
 # A service's certificate is revoked, and it is let in no more; others are.
 revoke() {
   cp "$disk$home"/service.pem "$disk$home"/stolen.pem
   echo 'REVOKED=stolen.pem' >>"$disk$home/member.env"
-  typed ../reference/by-hand.md revoke && server bash -euc 'cd; install --owner muniment --mode 600 hefei.crl /etc/muniment/
+  typed "$by_hand" revoke && server bash -euc 'cd; install --owner muniment --mode 600 hefei.crl /etc/muniment/
     sed --in-place "1i crls = { 1 = \"/etc/muniment/hefei.crl\" }" /etc/muniment/munimentd.toml' &&
     server runuser --user muniment -- munimentd config check --config /etc/muniment/munimentd.toml &&
     server systemctl restart muniment && ready && server muniment --context hefei-admin cluster status &&
@@ -222,10 +224,10 @@ loses_disk() { # KEYS
 without_root() {
   local step
   server bash -euc 'cd; rm --recursive keys /srv/founding/*' || return 1
-  for step in founder once take; do typed ../reference/by-hand.md "$step" || return 1; done
+  for step in founder once take; do typed "$by_hand" "$step" || return 1; done
 
-  server bash -euc 'useradd founder; chown --recursive founder "$HOME"' && AS=founder typed ../reference/by-hand.md plain || return 1
-  AS=founder typed ../reference/by-hand.md serve &
+  server bash -euc 'useradd founder; chown --recursive founder "$HOME"' && AS=founder typed "$by_hand" plain || return 1
+  AS=founder typed "$by_hand" serve &
   eventually 30 server curl --silent --show-error --fail http://127.0.0.1:7445/readyz
 }
 
@@ -256,7 +258,7 @@ extras_run() {
 adds_console() {
   install "$oauth2_proxy" "$disk/usr/local/bin/" && web_certificate "$disk$home" || return 1
   echo 'CONSOLE=https://console.example ISSUER=https://127.0.0.1:9 OAUTH2_PROXY_CLIENT_SECRET=secret' >>"$disk$home/member.env"
-  typed console.md deploy && without_provider "$disk$home/hefei" && echo '"li" = ["reader"]' >>"$disk$home/hefei/console/console.toml" &&
+  typed deployment.md console && without_provider "$disk$home/hefei" && echo '"li" = ["reader"]' >>"$disk$home/hefei/console/console.toml" &&
     server bash -euc 'cd; munimentd setup deploy hefei; sh hefei/deploy/generated/install.sh' &&
     eventually 30 guards server curl --cacert "$home/web.pem" --resolve console.example:443:127.0.0.1
 }
@@ -267,7 +269,7 @@ as_li() { # USER [ROUTE BODY]
 }
 allows_grants_and_lookups() {
   server bash -euc 'cd; muniment --config hefei/contexts.toml tag keys hefei/tag-keys --from 2026' &&
-    typed console.md grants && typed console.md lookups &&
+    typed deployment.md grants && typed deployment.md lookups &&
     sed --in-place 's/^"li" = .*/"li" = ["approver", "enquirer"]/' "$disk$home/hefei/console/console.toml" &&
     server bash -euc 'cd; munimentd setup deploy hefei; sh hefei/deploy/generated/install.sh' &&
     eventually 30 as_li muniment-console person '{"identifier": "11010519491231002X"}'
@@ -280,10 +282,10 @@ jobs_run() {
     restic --repo /srv/vault/ledger --password-file hefei/restic/ledger.password snapshots | grep "^1 snapshots"'
 }
 adds_export() {
-  typed export.md deploy && server sh "$home/hefei/deploy/generated/install.sh" muniment-export &&
+  typed ../analytics.md schedule && server sh "$home/hefei/deploy/generated/install.sh" muniment-export &&
     server systemctl is-active muniment-export.timer || return 1
 
-  typed export.md run-server || { server journalctl --unit muniment-export --lines 20; return 1; }
+  typed ../analytics.md run-server || { server journalctl --unit muniment-export --lines 20; return 1; }
 }
 as_analyst() { server runuser --user analyst -- "$@"; }
 admits_analyst() {
@@ -292,7 +294,7 @@ admits_analyst() {
   server useradd analyst && server install --mode 644 "$home/hefei/trust.json" /srv/trust.json &&
     ! as_analyst ls "$state/parquet" || return 1
 
-  typed export.md analyst-server && as_analyst muniment-export verify "$state/parquet" --trust /srv/trust.json &&
+  typed ../analytics.md analyst-server && as_analyst muniment-export verify "$state/parquet" --trust /srv/trust.json &&
     as_analyst find "$state/parquet" -name '*.parquet' | grep . &&
     ! as_analyst find "$state/parquet" -writable -or -not -readable | grep . || return 1
 
@@ -343,13 +345,13 @@ mount -t cgroup2 cgroup2 "$cgroups"
 export disk work
 export -f process_1
 check "a server starts" start_server
-check "a founder makes certificates and keys" typed ../reference/by-hand.md founder
-check "  and puts the founding file together" typed ../reference/by-hand.md once
-check "  and takes it" typed ../reference/by-hand.md take
-check "the service is installed and started" typed ../reference/by-hand.md systemd
+check "a founder makes certificates and keys" typed "$by_hand" founder
+check "  and puts the founding file together" typed "$by_hand" once
+check "  and takes it" typed "$by_hand" take
+check "the service is installed and started" typed "$by_hand" systemd
 check "the member is ready" ready
 check "  and as confined as its unit says" confined
-check "the first record is written, and its receipt verifies" typed ../reference/by-hand.md check
+check "the first record is written, and its receipt verifies" typed "$by_hand" check
 check "the process is killed: systemd starts it again, on the same files" kill_process
 check "the server loses its power: the member starts with it" eval 'cut_power && start_server && goes_on'
 check "every runbook's first command works" runbooks

@@ -7,6 +7,8 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
+# Relative to docs/operate, as the names of all pages here.
+by_hand=../../tests/packaging/by-hand.md
 archive=$(realpath "$1") programs=$(realpath "$2")
 : "${LAB:?a directory for the Kubernetes lab}"
 export LAB
@@ -46,7 +48,7 @@ typed() {
 member_file() { # BUREAU NUMBER OVERLAY
   mkdir "$work/$1"
   {
-    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/docs/reference/by-hand.md"
+    awk '/^```ini/ { on = 1; next } /^```/ { on = 0 } on' "$root/tests/packaging/by-hand.md"
     echo "EXCHANGE=$work/exchange CODE=$1 TRUST_DOMAIN=$1.example NUMBER=$2"
     echo "PEER_ADDRESS=muniment-peer.$1.svc.cluster.local:7444 CLIENT_ADDRESS=muniment.$1.svc.cluster.local:7443"
     echo "NAMESPACE=$1 OVERLAY=$root/deploy/kustomize/overlays/$3"
@@ -85,7 +87,7 @@ submit() { # BUREAU RECEIPT: as services do, again while the bureau's member is 
 }
 verified() { unshare --net "$programs/muniment" verify "$@" --trust "$work/exchange/trust.json"; }
 goes_on() { # every member is ready, and each bureau writes and gets its receipt
-  typed ../reference/by-hand.md ready "${bureaus[@]}"
+  typed "$by_hand" ready "${bureaus[@]}"
   local code
   for code in "${bureaus[@]}"; do
     submit "$code" "$work/$code/receipt.txt"
@@ -132,7 +134,7 @@ without_policy() {
   return $status
 }
 let_in() {
-  SERVICES=exchange typed ../reference/by-hand.md let-in hefei
+  SERVICES=exchange typed "$by_hand" let-in hefei
   local leaf
   leaf=$(ask_to_submit allowed | field leaf)
   # A pod's log has its remarks on stderr, too.
@@ -142,7 +144,7 @@ let_in() {
 
 forwarded() {
   set -m # The forwarding gets a process group of its own, to be ended with all that it started.
-  typed ../reference/by-hand.md forward bozhou &
+  typed "$by_hand" forward bozhou &
   local forwarding=$! status=0
   set +m
   # Where kubectl runs, and not on the node.
@@ -278,7 +280,7 @@ expiry() {
 rotate() {
   local before count
   before=$(expiry bozhou) count=$(restarts bozhou)
-  typed ../reference/by-hand.md rotate bozhou
+  typed "$by_hand" rotate bozhou
   # The kubelet swaps the Secret's link at its next refresh.
   eventually 150 eval "[ \"\$(expiry bozhou)\" -gt $before ]"
   [ "$(restarts bozhou)" = "$count" ]
@@ -288,7 +290,7 @@ rotate() {
 revoke() {
   local overlay=$work/bozhou/revoking
   echo REVOKED=service.pem >>"$work/bozhou/member.env"
-  typed ../reference/by-hand.md revoke bozhou
+  typed "$by_hand" revoke bozhou
   kubectl --namespace bozhou create configmap muniment-crls --from-file "$work/bozhou/bozhou.crl"
   mkdir "$overlay"
   cat >"$overlay/kustomization.yaml" <<END
@@ -330,7 +332,7 @@ lose_all_volumes() {
   unbegun
 
   for code in "${bureaus[@]}"; do
-    refused 'second history' typed ../reference/by-hand.md begin "$code"
+    refused 'second history' typed "$by_hand" begin "$code"
     refused 'second history' kubectl --namespace "$code" exec muniment-0 -- /usr/bin/munimentd init --first
   done
 }
@@ -351,7 +353,7 @@ start_watcher() {
   report without-grant | sed 's/SIDE_PROVIDER/SIDE_CONSUMER/; s/org:b/bureau:hefei/' >"$work/misuse.json"
   muniment --context hefei record submit "$work/misuse.json" --receipt "$work/misuse.txt"
   overlay hefei "$VERSION" watcher watcher-store
-  typed ../reference/by-hand.md watcher hefei
+  typed "$by_hand" watcher hefei
   overlay hefei "$VERSION"
   kubectl --namespace hefei expose deployment muniment-watcher --port 9466 --cluster-ip None
   eventually 60 watcher_has_finding
@@ -428,18 +430,18 @@ lose_majority() {
 "$lab" load "$archive"
 member_files
 check "a cluster takes the example of a bureau's own" example
-check "each founder makes certificates and keys" typed ../reference/by-hand.md founder "${bureaus[@]}"
-check "one puts the founding file together" typed ../reference/by-hand.md once hefei
-check "all take it" typed ../reference/by-hand.md take "${bureaus[@]}"
-check "each applies its manifests" typed ../reference/by-hand.md kubernetes "${bureaus[@]}"
+check "each founder makes certificates and keys" typed "$by_hand" founder "${bureaus[@]}"
+check "one puts the founding file together" typed "$by_hand" once hefei
+check "all take it" typed "$by_hand" take "${bureaus[@]}"
+check "each applies its manifests" typed "$by_hand" kubernetes "${bureaus[@]}"
 check "no start begins a ledger" unbegun
-check "one founder does" typed ../reference/by-hand.md begin hefei
-check "three members form a ledger" typed ../reference/by-hand.md ready "${bureaus[@]}"
-check "each bureau writes its first record, and the receipt verifies" typed ../reference/by-hand.md check "${bureaus[@]}"
-check "the first container's log can be read" typed ../reference/by-hand.md log hefei
-check "a CA is handed to cert-manager" typed ../reference/by-hand.md cert-manager hefei
+check "one founder does" typed "$by_hand" begin hefei
+check "three members form a ledger" typed "$by_hand" ready "${bureaus[@]}"
+check "each bureau writes its first record, and the receipt verifies" typed "$by_hand" check "${bureaus[@]}"
+check "the first container's log can be read" typed "$by_hand" log hefei
+check "a CA is handed to cert-manager" typed "$by_hand" cert-manager hefei
 check "a member is reached through a forwarded port" forwarded
-check "the members' checkpoints are compared" typed ../reference/by-hand.md others bozhou
+check "the members' checkpoints are compared" typed "$by_hand" others bozhou
 check "a service of another namespace is made" service_files
 check "  NetworkPolicy keeps it out" refused "no member responded" ask_to_submit stranger
 check "  it gets through when the policy is gone" without_policy
@@ -447,7 +449,7 @@ check "  let in by its label, it gets a receipt that verifies without a network"
 check "a bureau adds a read replica, and its member is not restarted" add_replicas
 check "  replicas scale to 0, 3 and 1, and no read fails" scale_under_reads
 check "  a service writes through the read Service" write_through_replica
-check "the bureau issues the backups' certificate" typed ../reference/by-hand.md backup-certificate hefei
+check "the bureau issues the backups' certificate" typed "$by_hand" backup-certificate hefei
 check "the CronJob makes a backup that verifies" back_up
 check "the bureau adds the bridge, and its member is not restarted" start_bridge
 check "  an API server's audit webhook delivers events to the ledger" deliver_audit_events

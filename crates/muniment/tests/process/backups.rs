@@ -6,7 +6,7 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::bureaus::{Bureaus, FOUNDERS, Load, RECOVERY, REPLICAS, block, wait_until};
+use crate::bureaus::{Bureaus, DEPLOYMENT, FOUNDERS, Load, RECOVERY, block, wait_until};
 use crate::ledger::{json, munimentd};
 use crate::muniment::{Ended, copy_dir, ended};
 use crate::recovery::{NEW_ORIGIN, recover};
@@ -249,7 +249,7 @@ fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
     bureaus.run("hefei", &format!("munimentd backup create backup {config}")).expect_code(0);
     bureaus.run("hefei", &format!("munimentd backup restore backup --replica {config}")).expect_code(0);
     bureaus.write("hefei");
-    bureaus.start_replica(&format!("{} --offline", block(REPLICAS, "serve")));
+    bureaus.start_replica(&format!("{} --offline", block(DEPLOYMENT, "serve")));
     let last = leaves(&bureaus) - 1;
     let read = format!(
         "muniment --stale record get {last}; muniment receipt get {last} >r; muniment verify r --trust trust.json"
@@ -258,7 +258,7 @@ fn a_backup_seeds_a_replica_and_the_replacement_of_a_dead_member() {
     let refused = bureaus.run_at_replica("muniment record get 0").expect_code(5).stderr;
     assert!(refused.contains("runs offline") && refused.contains("add --stale"), "{refused}");
     bureaus.kill("replica");
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.run_at_replica(&format!("muniment record get {}", last + 2)).expect_code(0);
 
     bureaus.kill("wuhu");

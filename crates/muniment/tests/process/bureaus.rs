@@ -26,9 +26,9 @@ use crate::ledger::{json, munimentd, now_ms};
 use crate::muniment::{Ended, ended};
 
 pub(crate) const SETUP: &str = include_str!("../../../../docs/operate/setup.md");
-pub(crate) const MEMBERS: &str = include_str!("../../../../docs/operate/members.md");
+pub(crate) const CERTIFICATES: &str = include_str!("../../../../docs/operate/certificates.md");
 pub(crate) const RECOVERY: &str = include_str!("../../../../docs/operate/recovery.md");
-pub(crate) const REPLICAS: &str = include_str!("../../../../docs/operate/replicas.md");
+pub(crate) const DEPLOYMENT: &str = include_str!("../../../../docs/operate/deployment.md");
 pub(crate) const FOUNDERS: [&str; 3] = ["hefei", "bozhou", "wuhu"];
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
@@ -159,7 +159,7 @@ impl Bureaus {
 
     /// Runs commands as a bureau's administrator.
     pub(crate) fn admin(&self, code: &str, script: &str) -> Ended {
-        self.run(code, &format!("{}\n{script}", block(MEMBERS, "context")))
+        self.run(code, &format!("{}\n{script}", block(SETUP, "context")))
     }
 
     /// Like `admin`, but retries: a change is refused while a newly started member counts as unhealthy.
@@ -175,7 +175,7 @@ impl Bureaus {
         let leaf = state.split_whitespace().nth(1).unwrap().to_owned();
         for code in &codes[1..] {
             assert!(state.contains("waits: "), "{state}");
-            let approved = self.decide(code, &format!("LEAF={leaf}\n{}", block(MEMBERS, "approve")));
+            let approved = self.decide(code, &format!("LEAF={leaf}\n{}", block(SETUP, "approve")));
             approved.last_line().clone_into(&mut state);
         }
         assert!(state.contains("in effect"), "{state}");
@@ -183,9 +183,9 @@ impl Bureaus {
 
     /// Creates a bureau's files, has it invited or its member replaced, and sets it up. It is not started.
     pub(crate) fn invite(&self, code: &str, label: &str, majority: &[&str]) {
-        self.run(code, block(MEMBERS, "new")).expect_code(0);
-        self.by_majority(majority, &block(MEMBERS, label).replace("fuyang", code).replace("wuhu", code));
-        self.run(code, block(MEMBERS, "finish")).expect_code(0);
+        self.run(code, block(SETUP, "join-new")).expect_code(0);
+        self.by_majority(majority, &block(SETUP, label).replace("fuyang", code).replace("wuhu", code));
+        self.run(code, block(SETUP, "join-finish")).expect_code(0);
     }
 
     pub(crate) fn start(&mut self, code: &str) {
@@ -193,7 +193,7 @@ impl Bureaus {
     }
 
     pub(crate) fn start_with(&mut self, code: &str, options: &str) {
-        self.spawn(code, code, &format!("{} {options}", block(MEMBERS, "serve")));
+        self.spawn(code, code, &format!("{} {options}", block(SETUP, "serve")));
     }
 
     /// Starts a bureau's command as a process. `name` identifies the process and its log.
@@ -211,9 +211,9 @@ impl Bureaus {
 
     /// Gives hefei the files of a replica, and the context `replica` for it.
     pub(crate) fn set_up_replica(&self) {
-        let context = block(REPLICAS, "context").rsplit_once('\n').unwrap().0;
+        let context = block(DEPLOYMENT, "context").rsplit_once('\n').unwrap().0;
         let script =
-            format!("NUMBER=1 REPLICA={}\n{}\n{context}", self.replica_address(), block(REPLICAS, "issue"));
+            format!("NUMBER=1 REPLICA={}\n{}\n{context}", self.replica_address(), block(DEPLOYMENT, "issue"));
         self.run("hefei", &script).expect_code(0);
     }
 

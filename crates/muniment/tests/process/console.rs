@@ -29,7 +29,7 @@ use crate::invariants::list;
 use crate::ledger::{json, munimentd, now_ms};
 use crate::samples::{self, DATA_SET, with};
 
-const MANUAL: &str = include_str!("../../../../docs/operate/console.md");
+const MANUAL: &str = include_str!("../../../../docs/operate/deployment.md");
 const READS: [&str; 28] = [
     "context",
     "members",

@@ -1,4 +1,4 @@
-//! Importing a licence registry, with the mapping that `docs/import.md` shows.
+//! Importing a licence registry, with the mapping that `docs/licences.md` shows.
 
 mod mistakes;
 mod model;
@@ -31,7 +31,7 @@ fn mapping() -> &'static str {
 }
 
 fn mapping_in_guide() -> &'static str {
-    let guide = include_str!("../../../../docs/import.md");
+    let guide = include_str!("../../../../docs/licences.md");
     let example = guide.split("```toml\n").find(|text| text.starts_with("name = \"licence-registry\""));
     example.unwrap().split("```").next().unwrap()
 }

@@ -1,4 +1,4 @@
-//! The procedures of `docs/operate/leaks.md`, and the limited certificates that `munimentd setup` issues.
+//! The procedures of `docs/operate/certificates.md`, and the limited certificates that `munimentd setup` issues.
 
 use std::fs;
 use std::process::Stdio;
@@ -9,13 +9,13 @@ use muniment_client::{StreamOptions, WatchOptions};
 use muniment_core::LeafIndex;
 use serde_json::{Value, json};
 
-use crate::bureaus::{Bureaus, FOUNDERS, REPLICAS, SETUP, access, block, block_on, wait_until};
+use crate::bureaus::{
+    Bureaus, CERTIFICATES, DEPLOYMENT, FOUNDERS, SETUP, access, block, block_on, wait_until,
+};
 use crate::ledger::json;
 use crate::muniment::Ended;
 use crate::replicas::purge_log;
 
-const LEAKS: &str = include_str!("../../../../docs/operate/leaks.md");
-const RIGHTS: &str = include_str!("../../../../docs/operate/rights.md");
 const WRITE: &str = "muniment record example licence_used | muniment record submit - -o json";
 
 /// Commands that use a certificate and key of Hefei, given without their extensions, at one node alone.
@@ -40,11 +40,12 @@ fn leak(bureaus: &Bureaus, certificate: &str) {
 }
 
 fn step(bureaus: &Bureaus, label: &str, options: &str) -> Ended {
-    bureaus.admin("hefei", &format!("LEAKED=leaked.pem LOG=hefei.log\n{} {options}", block(LEAKS, label)))
+    bureaus
+        .admin("hefei", &format!("LEAKED=leaked.pem LOG=hefei.log\n{} {options}", block(CERTIFICATES, label)))
 }
 
 fn start_replica(bureaus: &mut Bureaus) {
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.wait_page("replica", "/readyz", "200 OK");
 }
 
@@ -163,7 +164,7 @@ fn a_certificates_writes_are_listed_and_so_are_those_that_the_logs_lack() {
         rows.map(|row| json!([row["leaf"], row["writer"]])).collect()
     };
     let own = |leaf: &Value| json!([leaf, "certificate"]);
-    let script = format!("LEAKED=leaked.pem LOG=hefei.log\n{} -o json", block(LEAKS, "writes"));
+    let script = format!("LEAKED=leaked.pem LOG=hefei.log\n{} -o json", block(CERTIFICATES, "writes"));
     assert_eq!(listed(&script), [own(&leaves[1]), own(&leaves[3])]);
     assert_eq!(listed(&script.replace("leaked.pem", "hefei/replica/replica.pem")), [own(&leaves[3])]);
     let log = bureaus.log("hefei");
@@ -207,7 +208,7 @@ fn a_leaked_administrators_approvals_are_withdrawn() {
 #[test]
 fn a_callers_expiry_is_exported_and_one_command_renews_every_certificate() {
     let bureaus = Bureaus::bootstrap(&["hefei"], "");
-    let issue = format!("{} --days 9\nmunimentd setup issue hefei --backup", block(RIGHTS, "issue"));
+    let issue = format!("{} --days 9\nmunimentd setup issue hefei --backup", block(CERTIFICATES, "issue"));
     bureaus.run("hefei", &issue).expect_code(0);
     bureaus.set_up_replica();
     bureaus.write("hefei");

@@ -52,7 +52,7 @@ impl Clerk {
 
     /// Imports rows with the guide's mapping, as an export of this moment.
     fn import(&self, rows: &str) -> Ended {
-        let mut examples = include_str!("../../../../docs/import.md").split("```toml\n");
+        let mut examples = include_str!("../../../../docs/licences.md").split("```toml\n");
         let example = examples.find(|text| text.starts_with("name = \"licence-registry\"")).unwrap();
         let mapping = example
             .split("```")

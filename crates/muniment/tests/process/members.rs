@@ -1,4 +1,4 @@
-//! Bureaus join, leave and are replaced, using the commands in `docs/operate/members.md`.
+//! Bureaus join, leave and are replaced, using the commands in `docs/operate/setup.md`.
 
 use std::fs;
 
@@ -8,7 +8,7 @@ use muniment_core::roster::Roster;
 use muniment_core::{NodeId, key_file};
 use serde_json::{Value, json};
 
-use crate::bureaus::{Bureaus, FOUNDERS, Load, MEMBERS, block, wait_until};
+use crate::bureaus::{Bureaus, FOUNDERS, Load, SETUP, block, wait_until};
 use crate::ledger::json;
 
 const UPGRADE: &str = include_str!("../../../../docs/operate/upgrade.md");
@@ -35,7 +35,7 @@ fn client_addresses(bureaus: &Bureaus, codes: &[&str]) -> Value {
 
 /// Runs the manual's command, and checks that both of the bureau's contexts have these members, in order.
 fn sync(bureaus: &Bureaus, codes: &[&str]) -> String {
-    let output = bureaus.admin(codes[0], block(MEMBERS, "sync")).expect_code(0);
+    let output = bureaus.admin(codes[0], block(SETUP, "sync")).expect_code(0);
     for name in [codes[0].to_owned(), format!("{}-admin", codes[0])] {
         let context = context(bureaus, codes[0], &name);
         assert_eq!(context["endpoints"], client_addresses(bureaus, codes), "{name}: {}", output.stderr);
@@ -111,8 +111,8 @@ fn assert_proposed(bureaus: &Bureaus, action: &str, kind: &str, what: &str) {
 fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
     let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "--rules 1");
     let load = Load::start(bureaus.client("hefei"));
-    bureaus.run("fuyang", block(MEMBERS, "new")).expect_code(0);
-    let refused = bureaus.admin("hefei", block(MEMBERS, "invite")).expect_code(7);
+    bureaus.run("fuyang", block(SETUP, "join-new")).expect_code(0);
+    let refused = bureaus.admin("hefei", block(SETUP, "invite")).expect_code(7);
     assert!(refused.stderr.contains("muniment cluster upgrade"), "{}", refused.stderr);
     for (code, state) in [
         ("hefei", "waits for bozhou, wuhu"),
@@ -144,12 +144,12 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
         format!("\u{feff}{}\r\n", fs::read_to_string(&request).unwrap().replace('\n', "\r\n")),
     )
     .unwrap();
-    bureaus.by_majority(&["hefei", "bozhou"], block(MEMBERS, "invite"));
-    bureaus.run("fuyang", block(MEMBERS, "finish")).expect_code(0);
+    bureaus.by_majority(&["hefei", "bozhou"], block(SETUP, "invite"));
+    bureaus.run("fuyang", block(SETUP, "join-finish")).expect_code(0);
     let waiting = bureaus.admin("wuhu", "muniment member list --wait 1").expect_code(5);
     assert!(waiting.stdout.contains("it has not started"), "{}", waiting.stdout);
     bureaus.start("fuyang");
-    bureaus.admin("wuhu", block(MEMBERS, "wait")).expect_code(0);
+    bureaus.admin("wuhu", block(SETUP, "wait")).expect_code(0);
     bureaus.wait_healthy("fuyang", &FOUR);
 
     bureaus.kill("bozhou");
@@ -178,8 +178,8 @@ fn a_ledger_adopts_rules_2_and_a_bureau_joins_under_load() {
 #[test]
 fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
-    bureaus.run("fuyang", block(MEMBERS, "new")).expect_code(0);
-    bureaus.decide("hefei", block(MEMBERS, "invite"));
+    bureaus.run("fuyang", block(SETUP, "join-new")).expect_code(0);
+    bureaus.decide("hefei", block(SETUP, "invite"));
     bureaus.admin("hefei", "muniment member invite fuyang/keys/join-request --out again").expect_code(7);
     assert!(!bureaus.at("again").exists(), "a refused invitation writes no file");
     assert_proposed(&bureaus, "invitation", "policy_adopted", "invite fuyang as node 4");
@@ -187,7 +187,7 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     let proposed = &json(&waiting)[3];
     assert_eq!((&proposed["bureau"], &proposed["state"]), (&json!("fuyang"), &json!("proposed")));
     assert!(waiting.stderr.contains("its invitation has 1 of 2 approvals"), "{}", waiting.stderr);
-    bureaus.decide("hefei", block(MEMBERS, "remove"));
+    bureaus.decide("hefei", block(SETUP, "remove"));
     assert_proposed(&bureaus, "removal", "member_removed", "remove wuhu (node 3)");
     let leaving = &bureaus.nodes("hefei")[2];
     assert_eq!(
@@ -195,7 +195,7 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
         (&json!("member"), &json!("removal"))
     );
     bureaus.admin("hefei", "muniment --context hefei member invite fuyang/keys/join-request").expect_code(6);
-    bureaus.run("fuyang", block(MEMBERS, "finish")).expect_code(0);
+    bureaus.run("fuyang", block(SETUP, "join-finish")).expect_code(0);
     bureaus.start("fuyang");
     wait_until("its certificate is refused", || bureaus.log("fuyang").contains("cannot connect to a peer"));
     bureaus.write("wuhu");
@@ -203,22 +203,22 @@ fn one_bureau_alone_changes_nothing_and_an_unused_invitation_costs_nothing() {
     bureaus.kill("fuyang");
 
     // A second proposal, which gets the next node ID and no approval.
-    bureaus.run("anqing", block(MEMBERS, "new")).expect_code(0);
+    bureaus.run("anqing", block(SETUP, "join-new")).expect_code(0);
     bureaus.decide("wuhu", "muniment member invite anqing/keys/join-request");
     // The same invitation from a second bureau is its approval.
-    assert!(bureaus.decide("bozhou", block(MEMBERS, "invite")).stdout.contains("in effect"));
+    assert!(bureaus.decide("bozhou", block(SETUP, "invite")).stdout.contains("in effect"));
     // An invitation has no proof, so its address and CA are not added.
     sync(&bureaus, &FOUNDERS);
     bureaus.kill("bozhou");
     assert_eq!(bureaus.write("hefei"), ["hefei", "wuhu"]);
     // The member that receives the request judges it by its own view of the members' health.
     wait_until("Bozhou is missed", || bureaus.nodes("wuhu")[1]["health"] == "unreachable");
-    let refused = bureaus.admin("wuhu", block(MEMBERS, "remove")).expect_code(7);
+    let refused = bureaus.admin("wuhu", block(SETUP, "remove")).expect_code(7);
     assert!(refused.stderr.contains("after the change have no Raft majority"), "{}", refused.stderr);
     assert!(refused.stderr.contains("bozhou"), "{}", refused.stderr);
     assert!(refused.stderr.contains("UNSAFE_MEMBERSHIP_CHANGE"), "{}", refused.stderr);
 
-    bureaus.by_majority(&["hefei", "wuhu"], block(MEMBERS, "cancel"));
+    bureaus.by_majority(&["hefei", "wuhu"], block(SETUP, "cancel"));
     assert_proposed(&bureaus, "cancellation", "member_removed", "cancel the invitation of fuyang (node 4)");
     bureaus.start("bozhou");
     bureaus.wait_healthy("hefei", &FOUNDERS);
@@ -241,7 +241,7 @@ fn a_removed_leader_exits_and_reports_its_removal_at_every_start() {
     let leader = bureaus.leader("hefei");
     let staying: Vec<&str> = FOUR.into_iter().filter(|code| *code != leader).collect();
     let load = Load::start(bureaus.client(staying[0]));
-    bureaus.by_majority(&staying, &block(MEMBERS, "remove").replace("wuhu", &leader));
+    bureaus.by_majority(&staying, &block(SETUP, "remove").replace("wuhu", &leader));
     let output = bureaus.wait_exit(&leader);
     assert!(output.contains("MEMBER_REMOVED") && output.contains("was removed from the ledger"), "{output}");
     bureaus.wait_healthy(staying[0], &staying);
@@ -301,7 +301,7 @@ fn a_member_whose_disk_keys_and_ca_are_gone_is_replaced() {
     );
     assert_proposed(&bureaus, "replacement", "policy_adopted", "invite wuhu as node 4 in place of node 3");
     let by_hand = "muniment member export roster; muniment context set hefei --founding roster";
-    for (update, name) in [(by_hand, "hefei"), (block(MEMBERS, "sync"), "hefei-admin")] {
+    for (update, name) in [(by_hand, "hefei"), (block(SETUP, "sync"), "hefei-admin")] {
         bureaus.admin("hefei", update).expect_code(0);
         let compared =
             bureaus.admin("hefei", &format!("muniment --context {name} checkpoint compare -o json"));
@@ -319,10 +319,10 @@ fn five_members_survive_two_lost_disks_if_the_keys_are_kept() {
         bureaus.kill(code);
         fs::remove_dir_all(bureaus.at(code).join("data")).unwrap();
     }
-    bureaus.by_majority(&FOUNDERS, &block(MEMBERS, "replace").replace("wuhu", "fuyang"));
-    bureaus.run("fuyang", block(MEMBERS, "finish")).expect_code(0);
+    bureaus.by_majority(&FOUNDERS, &block(SETUP, "replace").replace("wuhu", "fuyang"));
+    bureaus.run("fuyang", block(SETUP, "join-finish")).expect_code(0);
     bureaus.start("fuyang");
-    bureaus.admin("hefei", block(MEMBERS, "wait")).expect_code(0);
+    bureaus.admin("hefei", block(SETUP, "wait")).expect_code(0);
     assert_eq!(bureaus.write("fuyang"), FOUR);
     bureaus.run("anqing", "munimentd init --config $CODE/munimentd.toml").expect_code(0);
     bureaus.start("anqing");
@@ -336,7 +336,7 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
     bureaus.kill("wuhu");
     bureaus.invite("fuyang", "invite", &["hefei", "bozhou"]);
     bureaus.start("fuyang");
-    bureaus.admin("hefei", block(MEMBERS, "wait")).expect_code(0);
+    bureaus.admin("hefei", block(SETUP, "wait")).expect_code(0);
     loop {
         let leader = bureaus.leader("fuyang");
         if leader == "fuyang" {
@@ -371,7 +371,7 @@ fn a_returning_member_follows_a_leader_that_joined_meanwhile_and_members_move() 
     bureaus.kill("hefei");
     assert_eq!(bureaus.write("wuhu"), FOUR[1..]);
     // Fuyang knows the new addresses, but is not Hefei's own member.
-    let output = bureaus.admin("hefei", block(MEMBERS, "sync")).expect_code(0).stderr;
+    let output = bureaus.admin("hefei", block(SETUP, "sync")).expect_code(0).stderr;
     assert!(output.contains("changed addresses are not updated"), "{output}");
     assert_eq!(context(&bureaus, "hefei", "hefei")["endpoints"], first_addresses);
 }
@@ -382,7 +382,7 @@ fn contexts_follow_moved_members(bureaus: &mut Bureaus) {
     let orders = [["fuyang", "hefei", "bozhou", "wuhu"], ["wuhu", "hefei", "bozhou", "fuyang"]];
     let wait_for = |bureaus: &Bureaus, caller: &str, endpoints: &Value| {
         wait_until("the contexts have the advertised addresses", || {
-            bureaus.admin(caller, block(MEMBERS, "sync")).expect_code(0);
+            bureaus.admin(caller, block(SETUP, "sync")).expect_code(0);
             context(bureaus, caller, caller)["endpoints"] == *endpoints
         });
     };

@@ -12,7 +12,7 @@ use muniment_core::{BureauNumber, Hash, LedgerId, Suite, possession};
 use muniment_demo::Process;
 use serde_json::{Value, json};
 
-use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, REPLICAS, TIMEOUT, wait_until};
+use crate::bureaus::{Bureaus, DEPLOYMENT, FOUNDERS, SETUP, TIMEOUT, wait_until};
 use crate::ledger::{json, now_ms};
 use crate::muniment::Ended;
 
@@ -237,7 +237,7 @@ fn a_majority_renews_and_revokes_at_members_and_replicas() {
     approve(&bureaus, &admitted);
     bureaus.set_up_replica();
     bureaus.stop("hefei");
-    bureaus.start_replica(crate::bureaus::block(REPLICAS, "serve"));
+    bureaus.start_replica(crate::bureaus::block(DEPLOYMENT, "serve"));
     // A node that has no state yet is unavailable, and does not blame the certificate.
     let undecided = run_at(&bureaus, &address(&bureaus, "replica"), "outside", READ).expect_code(5);
     assert!(undecided.stderr.contains("HandshakeFailure"), "{}", undecided.stderr);
@@ -362,7 +362,7 @@ fn an_auditor_follows_membership_changes_and_a_former_member_is_no_outsider() {
         .admin("wuhu", "muniment key bind --certificate former.pem --out former.admission.key")
         .expect_code(0);
 
-    bureaus.by_majority(&MAJORITY, crate::bureaus::block(MEMBERS, "remove"));
+    bureaus.by_majority(&MAJORITY, crate::bureaus::block(SETUP, "remove"));
     bureaus.wait_exit("wuhu");
     bureaus.wait_healthy("hefei", &MAJORITY);
     bureaus.invite("fuyang", "invite", &MAJORITY);

@@ -5,7 +5,7 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, block, official_code};
+use crate::bureaus::{Bureaus, FOUNDERS, SETUP, block, official_code};
 use crate::ledger::{json, now_ms};
 use crate::muniment::Ended;
 
@@ -162,7 +162,7 @@ fn a_successor_revokes_the_grants_of_a_bureau_that_has_left() {
             record(&bureaus, "wuhu", "authorisation_granted", grant(data_set, provider, "bureau:bozhou"));
         ([data_set, provider, bozhou.as_str()], leaf)
     });
-    let removal = bureaus.decide("hefei", block(MEMBERS, "remove"));
+    let removal = bureaus.decide("hefei", block(SETUP, "remove"));
     assert_has(&removal.stderr, "wuhu has 2 data sets, 2 authorisations in force");
     assert_has(&removal.stderr, "--successor-of wuhu");
     let leaf = removal.stdout.split_whitespace().nth(1).unwrap();

@@ -8,11 +8,9 @@ use muniment_core::receipt::Receipt;
 use muniment_proto::submission::Level;
 use serde_json::{Value, json};
 
-use crate::bureaus::{Bureaus, FOUNDERS, Load, MEMBERS, RECOVERY, REPLICAS, access, block, block_on, submit};
+use crate::bureaus::{Bureaus, DEPLOYMENT, FOUNDERS, Load, RECOVERY, SETUP, access, block, block_on, submit};
 use crate::invariants::list;
 use crate::ledger::{json, now_ms};
-
-pub(crate) const PAGE: &str = include_str!("../../../../docs/operate/province.md");
 
 fn handovers_in(file: &Path) -> usize {
     Receipt::decode(&fs::read(file).unwrap()).unwrap().handovers.len()
@@ -27,7 +25,7 @@ fn propose(bureaus: &Bureaus, by: &str, city: &str) -> u64 {
 fn join(bureaus: &mut Bureaus, code: &str, majority: &[&str]) {
     bureaus.invite(code, "invite", majority);
     bureaus.start(code);
-    bureaus.admin("hefei", block(MEMBERS, "wait")).expect_code(0);
+    bureaus.admin("hefei", block(SETUP, "wait")).expect_code(0);
 }
 
 #[test]
@@ -35,7 +33,7 @@ fn five_cities_are_proposed_together_and_approved_with_one_command() {
     let cities = ["anqing", "bengbu", "chuzhou", "fuyang", "huaibei"];
     let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     for city in cities {
-        bureaus.run(city, block(MEMBERS, "new")).expect_code(0);
+        bureaus.run(city, block(SETUP, "join-new")).expect_code(0);
     }
 
     let county = json!({"number": 5, "code": "gov:feixi", "name": "Feixi", "region": "gbt2260:340123"});
@@ -67,7 +65,7 @@ fn five_cities_are_proposed_together_and_approved_with_one_command() {
 
     // They start in another order than that of their node IDs.
     for city in cities.into_iter().rev() {
-        bureaus.run(city, block(MEMBERS, "finish")).expect_code(0);
+        bureaus.run(city, block(SETUP, "join-finish")).expect_code(0);
         bureaus.start(city);
     }
     bureaus.wait_healthy("hefei", &[&FOUNDERS[..], &cities].concat());
@@ -90,9 +88,9 @@ fn a_member_without_its_disk_is_replaced_while_another_is_down() {
 
     bureaus.destroy("fuyang");
     bureaus.by_majority(&FOUNDERS, &format!("LOST=fuyang\n{}", block(RECOVERY, "same-keys")));
-    bureaus.run("fuyang", block(MEMBERS, "finish")).expect_code(0);
+    bureaus.run("fuyang", block(SETUP, "join-finish")).expect_code(0);
     bureaus.start("fuyang");
-    bureaus.admin("hefei", block(MEMBERS, "wait")).expect_code(0);
+    bureaus.admin("hefei", block(SETUP, "wait")).expect_code(0);
     assert_eq!(bureaus.write("fuyang"), five[..4]);
 
     bureaus.start("anqing");
@@ -104,8 +102,8 @@ fn a_member_without_its_disk_is_replaced_while_another_is_down() {
 fn a_short_receipt_omits_only_what_the_trust_file_has() {
     let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     join(&mut bureaus, "fuyang", &FOUNDERS[..2]);
-    bureaus.admin("hefei", block(MEMBERS, "sync")).expect_code(0);
-    bureaus.admin("hefei", block(PAGE, "short")).expect_code(0);
+    bureaus.admin("hefei", block(SETUP, "sync")).expect_code(0);
+    bureaus.admin("hefei", block(SETUP, "short")).expect_code(0);
 
     // The commands leave a read-only trust file at this epoch.
     bureaus.run("hefei", "/bin/chmod a-w hefei/trust.json").expect_code(0);
@@ -155,11 +153,11 @@ fn a_seventeenth_founder_is_told_to_join() {
 fn a_department_can_neither_grant_nor_read_anothers_data() {
     let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     for label in ["prefix", "contexts", "share"] {
-        bureaus.admin("hefei", block(PAGE, label)).expect_code(0);
+        bureaus.admin("hefei", block(SETUP, label)).expect_code(0);
     }
 
     bureaus.set_up_replica();
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.wait_page("replica", "/readyz", "200 OK");
 
     for node in [format!("127.0.0.1:{}", bureaus.ports("hefei")[1]), bureaus.replica_address()] {

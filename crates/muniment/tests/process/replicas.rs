@@ -1,4 +1,4 @@
-//! Read replicas, using the commands in `docs/operate/replicas.md`.
+//! Read replicas, using the commands in `docs/operate/deployment.md`.
 
 use std::fs;
 
@@ -11,14 +11,14 @@ use muniment_core::{LeafIndex, Verdict};
 use muniment_proto::header::Freshness;
 use muniment_proto::record_filter::RecordName;
 
-use crate::bureaus::{Bureaus, FOUNDERS, Load, REPLICAS, access, block, block_on, submit, wait_until};
+use crate::bureaus::{Bureaus, DEPLOYMENT, FOUNDERS, Load, access, block, block_on, submit, wait_until};
 use crate::ledger::json;
 
 const LAG: &str = "muniment_replica_lag_seconds";
 const CHECK: &str = "muniment access check --provider org:a --consumer org:b --data-set dataset:c -o json";
 
 fn start(bureaus: &mut Bureaus) {
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.wait_page("replica", "/readyz", "200 OK");
 }
 
@@ -173,7 +173,7 @@ fn a_replica_lends_a_caller_no_rights_and_is_no_peer() {
     assert!(refused.stderr.contains("node/hefei-replica"), "{}", refused.stderr);
     bureaus.kill("wuhu");
     bureaus.kill("replica");
-    let on_data = bureaus.run("hefei", &format!("{} --set data=wuhu/data", block(REPLICAS, "serve")));
+    let on_data = bureaus.run("hefei", &format!("{} --set data=wuhu/data", block(DEPLOYMENT, "serve")));
     assert!(on_data.expect_code(1).stderr.contains("not a read replica"));
 }
 
@@ -227,7 +227,7 @@ fn a_replica_recovers_from_a_kill_a_purged_log_damage_and_the_absence_of_its_mem
     assert!(bureaus.metric("replica", LAG) > Some(1.0));
     assert!(bureaus.page("replica", "/readyz").contains("200 OK"));
     bureaus.stop("replica");
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.run_at_replica(without_member).expect_code(0);
     assert!(bureaus.page("replica", "/readyz").contains("[-]lag"));
 
@@ -280,6 +280,6 @@ fn a_replica_serves_an_empty_ledger_and_soon_makes_what_it_serves_durable() {
     }
     bureaus.kill("hefei");
     bureaus.kill("replica");
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.run_at_replica("muniment receipt get 1").expect_code(0);
 }

@@ -2,13 +2,13 @@
 
 use std::fs;
 
-use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, RECOVERY, REPLICAS, SETUP, block, wait_until};
+use crate::bureaus::{Bureaus, CERTIFICATES, DEPLOYMENT, FOUNDERS, RECOVERY, SETUP, block, wait_until};
 use crate::muniment::Ended;
 
 const FOUR: [&str; 4] = ["hefei", "bozhou", "wuhu", "fuyang"];
 
 fn revoke(bureaus: &Bureaus, code: &str, certificates: &str) -> Ended {
-    bureaus.run(code, &format!("REVOKED='{certificates}'\n{}", block(SETUP, "revoke")))
+    bureaus.run(code, &format!("REVOKED='{certificates}'\n{}", block(CERTIFICATES, "revoke-list")))
 }
 
 fn read(bureaus: &Bureaus, file: &str) -> String {
@@ -66,7 +66,7 @@ fn start(bureaus: &mut Bureaus, code: &str) {
 
 /// Fuyang joins. Its revocation list arrives before its invitation, and no member restarts for it.
 fn join(bureaus: &mut Bureaus) {
-    bureaus.run("fuyang", block(MEMBERS, "new")).expect_code(0);
+    bureaus.run("fuyang", block(SETUP, "join-new")).expect_code(0);
     revoke(bureaus, "fuyang", "fuyang/client.pem").expect_code(0);
     send_list(bureaus, "fuyang", &FOUNDERS);
     FOUNDERS.iter().for_each(|code| send_list(bureaus, code, &["fuyang"]));
@@ -75,13 +75,13 @@ fn join(bureaus: &mut Bureaus) {
         bureaus.run("bozhou", "munimentd config check --config bozhou/munimentd.toml").expect_code(0);
     assert!(checked.stdout.contains("bureau 4, which is not among the members"), "{}", checked.stdout);
 
-    let invitation = bureaus.decide("hefei", block(MEMBERS, "invite")).stdout;
-    bureaus.run("fuyang", block(MEMBERS, "finish")).expect_code(0);
+    let invitation = bureaus.decide("hefei", block(SETUP, "invite")).stdout;
+    bureaus.run("fuyang", block(SETUP, "join-finish")).expect_code(0);
     bureaus.start("fuyang");
     wait_until("it says why it waits", || bureaus.log("fuyang").contains("until a majority has approved"));
     assert!(!bureaus.log("fuyang").contains("refuses this member's certificate"));
     let leaf = invitation.split_whitespace().nth(1).unwrap();
-    bureaus.decide("bozhou", &format!("LEAF={leaf}\n{}", block(MEMBERS, "approve")));
+    bureaus.decide("bozhou", &format!("LEAF={leaf}\n{}", block(SETUP, "approve")));
     bureaus.wait_healthy("hefei", &FOUR);
     for code in ["hefei", "bozhou", "fuyang"] {
         wait_revoked(bureaus, (code, &member(bureaus, code)), "fuyang/client");
@@ -95,14 +95,14 @@ fn replace_wuhu(bureaus: &mut Bureaus) {
     bureaus.kill("wuhu");
     fs::rename(bureaus.at("wuhu"), bureaus.at("old")).unwrap();
     let created =
-        bureaus.run("wuhu", &format!("{} --from old --new-ca", block(MEMBERS, "new"))).expect_code(0);
+        bureaus.run("wuhu", &format!("{} --from old --new-ca", block(SETUP, "join-new"))).expect_code(0);
     assert!(
         created.stdout.ends_with("send wuhu/wuhu.crl to every bureau that checks your revocation list\n"),
         "{}",
         created.stdout
     );
-    bureaus.by_majority(&others, block(MEMBERS, "replace"));
-    bureaus.run("wuhu", block(MEMBERS, "finish")).expect_code(0);
+    bureaus.by_majority(&others, block(SETUP, "replace"));
+    bureaus.run("wuhu", block(SETUP, "join-finish")).expect_code(0);
     bureaus.start("wuhu");
     let waits_for = |caller: &str, cause: &str| {
         bureaus.nodes(caller).iter().any(|node| node["waits_for"].as_str().unwrap().contains(cause))
@@ -134,7 +134,7 @@ fn after_a_join_and_a_new_ca_every_member_restarts_backs_up_and_returns_from_a_l
     replace_wuhu(&mut bureaus);
 
     for code in FOUR {
-        bureaus.admin(code, block(MEMBERS, "sync")).expect_code(0);
+        bureaus.admin(code, block(SETUP, "sync")).expect_code(0);
     }
     for code in FOUR {
         bureaus.kill(code);
@@ -191,7 +191,7 @@ fn a_revoked_certificate_is_refused_by_the_member_and_its_replica_without_a_rest
     let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     bureaus.write("hefei");
     bureaus.set_up_replica();
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.wait_page("replica", "/readyz", "200 OK");
     let issue =
         "for name in a b; do munimentd setup issue hefei --client $name --role client --whole-bureau; done";
@@ -230,7 +230,7 @@ fn a_replica_and_a_backup_are_reconfigured_after_their_member_has_moved() {
     let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
     bureaus.write("hefei");
     bureaus.set_up_replica();
-    bureaus.start_replica(&format!("{} --set member.absence_max_ms=3000", block(REPLICAS, "serve")));
+    bureaus.start_replica(&format!("{} --set member.absence_max_ms=3000", block(DEPLOYMENT, "serve")));
     bureaus.wait_page("replica", "/readyz", "200 OK");
     bureaus.kill("hefei");
     let (old, port) = (member(&bureaus, "hefei"), bureaus.ports("moved")[1]);
@@ -245,13 +245,13 @@ fn a_replica_and_a_backup_are_reconfigured_after_their_member_has_moved() {
 
     bureaus.kill("replica");
     bureaus.set_up_replica();
-    bureaus.start_replica(block(REPLICAS, "serve"));
+    bureaus.start_replica(block(DEPLOYMENT, "serve"));
     bureaus.wait_page("replica", "/readyz", "200 OK");
     bureaus.run("hefei", "munimentd setup issue hefei").expect_code(0);
     let certificate = &muniment_io::pem::certificates(&bureaus.at("hefei/node.pem")).unwrap()[0];
     assert!(certificate.windows(9).any(|name| name == b"localhost"), "it has the new host name");
 
-    bureaus.run("hefei", block(SETUP, "backup")).expect_code(0);
+    bureaus.run("hefei", block(CERTIFICATES, "backup")).expect_code(0);
     let config = "--config hefei/backup/munimentd.toml";
     assert_eq!(fs::read_dir(bureaus.at("hefei/backup")).unwrap().count(), 4);
     bureaus.run("hefei", &format!("munimentd backup create copy {config}")).expect_code(0);
@@ -271,9 +271,9 @@ fn a_replacement_that_keeps_the_ca_needs_no_new_list_and_no_new_certificates() {
     send_list(&bureaus, "wuhu", &["hefei"]);
     bureaus.kill("wuhu");
     fs::rename(bureaus.at("wuhu"), bureaus.at("old")).unwrap();
-    bureaus.run("wuhu", &format!("{} --from old", block(MEMBERS, "new"))).expect_code(0);
-    bureaus.by_majority(&["hefei", "bozhou"], block(MEMBERS, "replace"));
-    bureaus.run("wuhu", block(MEMBERS, "finish")).expect_code(0);
+    bureaus.run("wuhu", &format!("{} --from old", block(SETUP, "join-new"))).expect_code(0);
+    bureaus.by_majority(&["hefei", "bozhou"], block(SETUP, "replace"));
+    bureaus.run("wuhu", block(SETUP, "join-finish")).expect_code(0);
     bureaus.start("wuhu");
     bureaus.wait_page("wuhu", "/readyz", "200 OK");
     bureaus.wait_healthy("hefei", &FOUNDERS);
@@ -287,7 +287,7 @@ fn a_replacement_that_keeps_the_ca_needs_no_new_list_and_no_new_certificates() {
 fn a_successor_keeps_the_record_keys_and_the_ca_if_it_survives() {
     let bureaus = Bureaus::new();
     let new = |dir: &str, options: &str| {
-        let command = block(MEMBERS, "new").replacen("\"$CODE\"", dir, 1);
+        let command = block(SETUP, "join-new").replacen("\"$CODE\"", dir, 1);
         bureaus.run("wuhu", &format!("{command} {options}"))
     };
     new("old", "").expect_code(0);
@@ -318,7 +318,7 @@ fn a_successor_keeps_the_record_keys_and_the_ca_if_it_survives() {
     assert!(count("other").contains("revoked certificates: 0"));
 
     assert!(new("typo", "--from odl").expect_code(1).stderr.contains("odl has no ca.key"));
-    let foreign = bureaus.run("hefei", &format!("{} --from old", block(MEMBERS, "new"))).expect_code(1);
+    let foreign = bureaus.run("hefei", &format!("{} --from old", block(SETUP, "join-new"))).expect_code(1);
     assert!(foreign.stderr.contains("belongs to bureau wuhu"), "{}", foreign.stderr);
     assert!(!bureaus.at("typo").exists() && !bureaus.at("hefei").exists());
 }

@@ -13,6 +13,10 @@ fn block(label: &str) -> &'static str {
     crate::bureaus::block(SETUP, label)
 }
 
+fn renewal() -> &'static str {
+    crate::bureaus::block(crate::bureaus::CERTIFICATES, "renew")
+}
+
 /// Submits a record, and verifies its receipt with another bureau's trust file.
 fn write(bureaus: &Bureaus, code: &str, context: &str, exchange: &str) {
     fs::write(bureaus.at("record.json"), access(exchange).to_string()).unwrap();
@@ -63,7 +67,7 @@ fn three_bureaus_bootstrap_a_ledger_and_renew_their_certificates() {
     assert_eq!(fs::read(hefei.join("munimentd.toml")).unwrap(), config);
 
     let before = fs::read(hefei.join("client.key")).unwrap();
-    bureaus.run(CODES[0], block("issue")).expect_code(0);
+    bureaus.run(CODES[0], renewal()).expect_code(0);
     assert_ne!(fs::read(hefei.join("client.key")).unwrap(), before);
     write(&bureaus, "hefei", "hefei", "renewed");
     let context =
@@ -105,5 +109,5 @@ fn mistakes_are_refused_and_leave_the_files_as_they_were() {
     assert_eq!(fs::read_to_string(at("wuhu/founding")).unwrap(), founding);
 
     fs::copy(at("wuhu/ca.key"), at("hefei/ca.key")).unwrap();
-    refused(0, block("issue"), "not the key of this bureau's CA");
+    refused(0, renewal(), "not the key of this bureau's CA");
 }

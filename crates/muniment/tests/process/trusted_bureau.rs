@@ -6,7 +6,7 @@ use muniment_core::trust::TrustFile;
 use muniment_core::v1::Question;
 use muniment_proto::v1::QueryRequest;
 
-use crate::bureaus::{Bureaus, FOUNDERS, MEMBERS, block, block_on};
+use crate::bureaus::{Bureaus, FOUNDERS, SETUP, block, block_on};
 use crate::ledger::json;
 
 const CHECK: &str =
@@ -76,7 +76,7 @@ fn no_other_bureau_gets_a_question_with_a_tag() {
 fn a_command_saves_the_handovers_that_it_has_verified() {
     let mut bureaus = Bureaus::bootstrap(&FOUNDERS, "");
     bureaus.write("hefei");
-    bureaus.by_majority(&FOUNDERS[..2], block(MEMBERS, "remove"));
+    bureaus.by_majority(&FOUNDERS[..2], block(SETUP, "remove"));
     bureaus.wait_exit("wuhu");
     bureaus.wait_healthy("hefei", &FOUNDERS[..2]);
     bureaus.write("hefei");

@@ -275,7 +275,7 @@ fn of_service(
     };
 
     let role = role.or(known.as_ref().map(|known| known.role)).context(
-        "a new certificate needs --role; choose the narrowest in docs/operate/rights.md that does its job. The \
+        "a new certificate needs --role; choose the narrowest in docs/operate/certificates.md that does its job. The \
          role client can also grant and revoke",
     )?;
     let acts_for = scope.resolve(role, known.as_ref().map(|known| known.id(own)))?;

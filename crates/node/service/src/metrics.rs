@@ -531,11 +531,11 @@ mod tests {
 
 <!-- Generated from crates/node/service/src/metrics.rs. To update, run its tests with MUNIMENT_UPDATE_DOCS=1. -->
 
-Members and [read replicas](../operate/replicas.md) serve these at `/metrics` on `internal.listen`, in the
+Members and [read replicas](../operate/deployment.md#read-replicas) serve these at `/metrics` on `internal.listen`, in the
 OpenMetrics text format. Series with a `bureau`, `caller`, `code`, `result` or `grpc_` label appear with their first event. `port` is `client`
 or `peer`. `deploy/monitoring` has alerts and a dashboard for them; each alert has a
 [runbook](../operate/runbooks/README.md). The watcher of findings has
-[its own](../operate/README.md#findings-and-cases).
+[its own](../operate/monitoring.md#findings-and-cases).
 
 | Metric | Type | Labels | Only on | Description |
 |---|---|---|---|---|

@@ -1,4 +1,4 @@
-//! Which kinds of record each role may submit and read (`docs/operate/rights.md`).
+//! Which kinds of record each role may submit and read (`docs/operate/certificates.md`).
 //!
 //! These limits come on top of the bureau's rights. Every path to a record's body goes through
 //! [`Reader::may_read`], and every write through [`may_submit`].

@@ -1,7 +1,7 @@
 //! Logs which certificate wrote which leaves. The ledger itself shows only their bureau.
 //!
 //! A caller gets one line a second, because journald and the node's own buffer drop lines at the rate of
-//! writes. `muniment certificate writes` reads these lines; `docs/reference/operations.md` has their form.
+//! writes. `muniment certificate writes` reads these lines; `docs/operate/monitoring.md` has their form.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

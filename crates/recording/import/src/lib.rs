@@ -24,7 +24,7 @@
 //!
 //! A row is identified by the record that its mapping makes of it, without the cited grant and the subject
 //! tags. The same row may have given a different record under an earlier release, an earlier rules version or
-//! a mapping's `former` sources (`mappings/README.md`). So `rows/reading.rs` in `muniment-log-parser` makes
+//! a mapping's `former` sources (`docs/reference/mappings.md`). So `rows/reading.rs` in `muniment-log-parser` makes
 //! those records too, and the importer looks for each of them.
 //!
 //! The importer stores what else it needs in each record's blind, encrypted with the import key:

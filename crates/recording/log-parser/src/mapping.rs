@@ -1,4 +1,4 @@
-//! The mapping language, which describes how a log row becomes a record (`mappings/README.md`).
+//! The mapping language, which describes how a log row becomes a record (`docs/reference/mappings.md`).
 //!
 //! `[record]` fills the envelope, and `[body]` the body of the mapping's kind. A field uses the first of its
 //! sources that applies. Stream and sequence number are never mapped: the importer assigns them.

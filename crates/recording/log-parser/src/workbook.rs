@@ -1,6 +1,6 @@
 //! Turns an `.xlsx` workbook into CSV text, with one line for each row of its sheet.
 //!
-//! A cell gives its value only if its format shows that value. The limits are in `docs/reference/sheets.md`.
+//! A cell gives its value only if its format shows that value. The limits are in `docs/reference/mappings.md`.
 
 mod cell;
 mod format;

@@ -1,4 +1,4 @@
-# Makes ../console follow the ledger into a store on a volume: see docs/operate/README.md#stores.
+# Makes ../console follow the ledger into a store on a volume: see docs/operate/monitoring.md#stores.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

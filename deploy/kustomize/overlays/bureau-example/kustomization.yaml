@@ -9,7 +9,7 @@ components:
   - ../../components/networkpolicy # lets the member dial port 7444 only: add those of other founders' peer addresses
   - ../../components/cert-manager # without it: a Secret `muniment-tls` of your own
   - ../../components/monitoring # needs prometheus-operator
-  # Optional; see docs/reference/by-hand.md.
+  # Optional; see docs/operate/deployment.md.
   # - ../../components/replicas
   # - ../../components/replica-certificate # for `replicas`, with cert-manager
   # - ../../components/autoscaler # needs `replicas`
@@ -19,12 +19,12 @@ components:
   # - ../../components/backup-certificate # for `backup-secret`, with cert-manager
   # - ../../components/offsite # after `backup`
   # - ../../components/restore # only during a restore
-  # - ../../components/bridge # see docs/reference/bridge.md
+  # - ../../components/bridge # see docs/gateway.md
   # - ../../components/watcher # for alerts about findings and cases
-  # - ../../components/console # see docs/operate/console.md
-  # - ../../components/watcher-store # after `watcher`; see docs/operate/README.md
+  # - ../../components/console # see docs/operate/deployment.md
+  # - ../../components/watcher-store # after `watcher`; see docs/operate/monitoring.md
   # - ../../components/console-store # after `console`
-  # - ../../components/export # see docs/operate/export.md
+  # - ../../components/export # see docs/analytics.md
 images:
   - name: muniment
     newName: registry.example/muniment # your registry

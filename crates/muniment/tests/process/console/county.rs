@@ -8,11 +8,10 @@ use serde_json::{Value, json};
 
 use super::printed;
 use super::server::{Console, start_server};
-use crate::bureaus::{Bureaus, FOUNDERS, block, wait_until};
+use crate::bureaus::{Bureaus, FOUNDERS, SETUP, block, wait_until};
 use crate::invariants::list;
 use crate::ledger::{json, now_ms};
 use crate::muniment::Ended;
-use crate::province::PAGE;
 
 const TOKEN: &str = "0123456789abcdef-token";
 const SETTINGS: &str = "export MUNIMENT_CONFIG=feixi/console/contexts.toml XDG_STATE_HOME=$PWD/feixi/state";
@@ -75,7 +74,7 @@ fn the_bridge_checks_and_records(bureaus: &Bureaus, grant: u64) {
     let refused = at_county(bureaus, undecided).expect_code(2);
     assert!(refused.stderr.contains("--trusted-member DOMAIN"), "{}", refused.stderr);
 
-    at_county(bureaus, &format!("DOMAIN=hefei.example\n{}", block(PAGE, "bridge"))).expect_code(0);
+    at_county(bureaus, &format!("DOMAIN=hefei.example\n{}", block(SETUP, "bridge"))).expect_code(0);
     let mut bridge =
         bureaus.shell("feixi", &format!("{SETTINGS}\nexec muniment --context gateway bridge bridge.toml"));
     let _bridge = start_server(bridge.stderr(File::create(bureaus.at("feixi.log")).unwrap()));

@@ -6,7 +6,7 @@ use muniment_core::Suite;
 use serde_json::json;
 
 use super::{AgingLedger, History, NEW_MARKER, OLD_MARKER};
-use crate::bureaus::{RECOVERY, REPLICAS, block, wait_until};
+use crate::bureaus::{DEPLOYMENT, RECOVERY, block, wait_until};
 use crate::ledger::json;
 use crate::muniment::{Ended, copy_dir};
 use crate::recovery::{NEW_ORIGIN, recover};
@@ -33,7 +33,7 @@ fn read_at_replica(ledger: &AgingLedger, leaf: u64) -> Ended {
 }
 
 fn start_replica(ledger: &mut AgingLedger, options: &str) {
-    ledger.bureaus.start_replica(&format!("{} {options}", block(REPLICAS, "serve")));
+    ledger.bureaus.start_replica(&format!("{} {options}", block(DEPLOYMENT, "serve")));
     ledger.bureaus.wait_page("replica", "/readyz", "200 OK");
 }
 

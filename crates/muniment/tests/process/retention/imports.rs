@@ -9,7 +9,7 @@ use muniment_demo::Process;
 use serde_json::json;
 
 use super::{AgingLedger, History};
-use crate::bureaus::{MEMBERS, TIMEOUT, block};
+use crate::bureaus::{SETUP, TIMEOUT, block};
 use crate::import::MAPPING;
 use crate::ledger::json;
 
@@ -71,7 +71,7 @@ fn the_bridge_rejects_them_too(ledger: &AgingLedger, rows: &str) {
     fs::write(ledger.bureaus.at("bridge.toml"), BRIDGE).unwrap();
     fs::write(ledger.bureaus.at("token"), TOKEN).unwrap();
 
-    let script = format!("{{ {}\n}} >&2\nexec muniment bridge bridge.toml", block(MEMBERS, "context"));
+    let script = format!("{{ {}\n}} >&2\nexec muniment bridge bridge.toml", block(SETUP, "context"));
     let mut bridge = Process::spawn(ledger.bureaus.shell("hefei", &script).stdout(Stdio::piped())).unwrap();
     let listener = bridge.read_line().unwrap().expect("the bridge starts");
 

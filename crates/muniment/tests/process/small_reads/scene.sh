@@ -116,7 +116,7 @@ log_rows() {
 
 # Writes a registry of one licence, and the manual's mapping for it.
 write_registry() {
-  sed -n '/^name = "licence-registry"/,/^`/p' "$DIR/../../../../../docs/import.md" | sed '$d' >registry.toml
+  sed -n '/^name = "licence-registry"/,/^`/p' "$DIR/../../../../../docs/licences.md" | sed '$d' >registry.toml
   echo number,type,holder,document,issued,expires,status,status_from,status_to,reason >registry.csv
   echo "imported,trade,${PERSON#*:},scan,2024-03-01,长期,有效,,," >>registry.csv
 }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 
 use muniment_demo::Process;
 
-use crate::bureaus::{Bureaus, MEMBERS, block, wait_until};
+use crate::bureaus::{Bureaus, SETUP, block, wait_until};
 
 pub(super) struct Watcher {
     process: Process,
@@ -17,7 +17,7 @@ pub(super) struct Watcher {
 impl Watcher {
     pub(super) fn start(bureaus: &Bureaus, code: &str, options: &str) -> Self {
         let log = bureaus.at("watcher.log");
-        let context = block(MEMBERS, "context");
+        let context = block(SETUP, "context");
         let script = format!("{context}\nexec muniment finding watch --store $CODE/store {options} 2>&1");
 
         let process =

@@ -25,7 +25,7 @@ resources:
   - generated
 ";
 const RESIZED: &str = "--storage has changed: if this deployment is running, first do steps 1 and 2 of \
-    \"Grow the volumes\" in docs/operate/kubernetes.md";
+    \"Grow the volumes\" in docs/operate/deployment.md";
 
 /// Returns the generated files, and the command that applies them. Lines of advice may follow the command.
 pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, String)> {

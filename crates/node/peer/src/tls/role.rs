@@ -1,4 +1,4 @@
-//! The roles in certificates. `docs/operate/rights.md` says what each may do.
+//! The roles in certificates. `docs/operate/certificates.md` says what each may do.
 
 use std::fmt;
 

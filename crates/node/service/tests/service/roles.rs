@@ -20,15 +20,17 @@ use crate::cluster::{Cluster, Ledger, admission_key, now};
 use crate::scans::grant_records;
 use crate::synthetic::{access, batch, in_stream, of, reason, submit};
 
-const PAGE: &str = include_str!("../../../../../docs/operate/rights.md");
+const PAGE: &str = include_str!("../../../../../docs/operate/certificates.md");
 
 /// The table's cells, by a call's or kind's name and a role.
 struct Table(BTreeMap<(&'static str, Role), &'static str>);
 
 impl Table {
-    /// The rows below the table's heading.
+    /// The rows of the table in the section "Rights", with its heading.
     fn rows() -> impl Iterator<Item = Vec<&'static str>> {
-        let lines = PAGE.lines().filter_map(|line| line.strip_prefix("| ")?.strip_suffix('|'));
+        let (_, section) = PAGE.split_once("\n## Rights\n").unwrap();
+        let lines = section.lines().take_while(|line| !line.starts_with('#'));
+        let lines = lines.filter_map(|line| line.strip_prefix("| ")?.strip_suffix('|'));
         lines.map(|line| line.split('|').map(str::trim).collect())
     }
 
@@ -50,7 +52,7 @@ impl Table {
 
     fn cell(&self, name: &str, role: Role) -> &'static str {
         let cell = self.0.iter().find(|(key, _)| **key == (name, role));
-        cell.unwrap_or_else(|| panic!("docs/operate/rights.md lacks {name} or {role}")).1
+        cell.unwrap_or_else(|| panic!("docs/operate/certificates.md lacks {name} or {role}")).1
     }
 }
 

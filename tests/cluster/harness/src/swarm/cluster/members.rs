@@ -58,7 +58,7 @@ impl SimCluster {
     }
 
     /// The roster that a node starts with. Once all other nodes in its file have left, its operator gives it
-    /// the current roster (`docs/operate/members.md`, "After a change").
+    /// the current roster (`docs/operate/setup.md`, "After a change").
     pub(super) fn configured_roster(&self, node: NodeId) -> Roster {
         let mut own = self.slots.lock()[&node].roster.clone();
         let is_known = |other: &NodeId| *other != node && own.standing(*other) == Some(Standing::Member);
