@@ -118,13 +118,9 @@ pub(crate) const PARTS: &[Part] = &[
     part("province", province::short, "six bureaus with gateways and faults, against a known truth")
         .local(&[PYTHON])
         .system(PROVINCE),
-    part(
-        "province-long",
-        province::long,
-        "three runs of `province` on a large ledger of the previous release",
-    )
-    .local(&[PYTHON])
-    .system(PROVINCE),
+    part("province-long", province::long, "three runs of `province` on a large ledger")
+        .local(&[PYTHON])
+        .system(PROVINCE),
     part("spring", applications::others, "the Java libraries with older versions of Spring Boot and gRPC")
         .system(&["PostgreSQL"]),
     // Releases and packages.

@@ -13,7 +13,7 @@ from truth import Action, Exchange, Finding
 from licences import CONFLICT
 
 # The records about the ledger itself, which the truth does not count.
-GOVERNANCE = re.compile("bureau_|certificate_|member_|vocabulary_|rule_set_|policy_|derived|anchor")
+GOVERNANCE = re.compile("bureau_|certificate_|member_|vocabulary_|rule_set_|policy_|retention_|derived|anchor")
 # The fields that the truth knows of a record which a program made.
 KNOWN_FIELDS = {
     "ledger_read": (),
@@ -23,6 +23,8 @@ KNOWN_FIELDS = {
     "authorisation_amended": ("authorisation",),
     "authorisation_denied": ("application",),
     "authorisation_granted": ("grantee", "data_sets"),
+    "authorisation_revoked": ("authorisation",),
+    "authorisation_suspended": ("authorisation",),
     "catalogue_published": ("data_set", "provider"),
     "sharing_applied": ("applicant", "data_sets"),
     "case_opened": ("leaves",),

@@ -29,6 +29,7 @@ class Consortium(Ledger):
         super().__init__(home, programs)
         self.suite = suite
         self.numbers: dict[str, int] = {}
+        self.is_upgraded = False
         self.has_newest_rules = False
         # The programs and the further settings of each member.
         self.builds: dict[str, tuple[Path, Sequence[str]]] = {}
@@ -61,7 +62,7 @@ class Consortium(Ledger):
     def found(self) -> None:
         """Starts the founders' members, which admit the supervisor and the county."""
         founders = [self._create(bureau) / "founder.toml" for bureau in FOUNDERS]
-        options = ["--origin", ORIGIN, "--suite", self.suite, "--rules=5", "--out=ledger/founding"]
+        options = ["--origin", ORIGIN, "--suite", self.suite, "--out=ledger/founding"]
         self.munimentd("founding", *options, *founders)
         for bureau in FOUNDERS:
             self._finish(bureau, "--founding=ledger/founding", *(["--first"] if bureau == FOUNDERS[0] else []))
@@ -109,7 +110,29 @@ class Consortium(Ledger):
             shutil.copy(self.machine(bureau) / name, office)
         self._install(bureau, "client", bureau)
         self._install(bureau, "admin", f"{bureau}-admin")
-        self.issue(bureau, "service", "--role=client", "--whole-bureau")
+        scope = ["--whole-bureau"] if self.is_upgraded else []
+        self.issue(bureau, "service", "--role=client", *scope)
+
+    def upgrade_clients(self, programs: Path) -> None:
+        """Takes the changelog's step for the bureaus without a member."""
+        self.programs = programs
+        self.is_upgraded = True
+        for bureau in (SUPERVISOR, COUNTY):
+            self.muniment(bureau, "context", "set", bureau, TRUSTED_MEMBER)
+
+    def renew_certificates(self) -> None:
+        """Starts the stopped members with new certificates, and has them admit new outside ones."""
+        for bureau in self.bureaus:
+            self.munimentd("setup", "issue", self.machine(bureau))
+            self._install(bureau, "client", bureau)
+            self._install(bureau, "admin", f"{bureau}-admin")
+        self.start_all()
+
+        for bureau in (SUPERVISOR, COUNTY):
+            files = self.office(bureau) / "renewed"
+            self._admit_certificate(bureau, files)
+            options = [f"--certificate={files}.pem", f"--key={files}.key", f"--admission-key={files}.admission.key"]
+            self.muniment(bureau, "context", "set", bureau, *options)
 
     def create_tag_keys(self, bureau: str) -> None:
         """The office has a copy, for the time in which the machine is lost."""
@@ -142,11 +165,14 @@ class Consortium(Ledger):
 
         office = self.office(bureau)
         office.mkdir()
-        options = ["--founding=ledger/founding", f"--bureau={number}", f"--out={office}/outside"]
-        request = self.json(bureau, "outside", "request", *options)
-        self.muniment(bureau, "context", "set", bureau, f"--state={office}/state", TRUSTED_MEMBER)
+        self._admit_certificate(bureau, office / "outside")
+        self.muniment(bureau, "context", "set", bureau, f"--state={office}/state")
 
-        options = [f"--bureau={number}", "--fingerprint", request["fingerprint"]]
+    def _admit_certificate(self, bureau: str, files: Path) -> None:
+        number = f"--bureau={self.numbers[bureau]}"
+        request = self.json(bureau, "outside", "request", "--founding=ledger/founding", number, f"--out={files}")
+
+        options = [number, "--fingerprint", request["fingerprint"]]
         self.approve(self.json("hefei-admin", "outside", "admit", request["request"], *options))
 
     def _admit_county(self) -> None:
@@ -163,10 +189,10 @@ class Consortium(Ledger):
         self.muniment(COUNTY, "context", "set", service, *options)
         self.muniment(COUNTY, "context", "set", service, f"--endpoint={self.addresses['hefei']['client']}")
 
-    def approve(self, proposal: Json) -> Json:
+    def approve(self, proposal: Json, *options: str) -> Json:
         """Three bureaus are a majority of four, and of five."""
         for bureau in FOUNDERS[1:3]:
-            self.change_members(f"{bureau}-admin", "proposal", "approve", str(proposal["leaf"]))
+            self.change_members(f"{bureau}-admin", "proposal", "approve", str(proposal["leaf"]), *options)
         return proposal
 
     def adopt_newest_rules(self) -> None:

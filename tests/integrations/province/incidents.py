@@ -1,5 +1,6 @@
 """What goes wrong, or is changed, while the bureaus work. Each incident ends with everything running again."""
 
+import os
 import random
 import shutil
 import signal
@@ -12,6 +13,7 @@ from followers import Followers
 from harness import ENVIRONMENT, PATIENCE_S, ROOT, run, wait_until
 from portal import Portal
 from registry import KEEPER
+from service import Drivers
 from traffic import Traffic
 
 from licences import store_bytes
@@ -39,20 +41,21 @@ class Incidents:
             self.rotate_logs_without_a_shipper,
             self.restore_a_database,
             self.revoke_certificates,
+            self.restore_a_disk,
             self.lose_a_machine,
         ]
 
     def is_outage(self, incident: Callable[[], object]) -> bool:
         """Whether it stops a member."""
         kills = [self.import_the_registry, self.kill_the_leader, self.lose_the_quorum, self.lose_a_machine]
-        return incident in [*kills, self.freeze_a_member]
+        return incident in [*kills, self.freeze_a_member, self.restore_a_disk]
 
     def _let_work_go_on(self, actions: int = 30) -> None:
         count = len(self.stage.truth.actions) + actions
         wait_until("the bureaus act", lambda: len(self.stage.truth.actions) >= count)
 
-    def upgrade(self, programs: Path, *settings: str) -> None:
-        """One member at a time, with a crash while the versions are mixed."""
+    def upgrade(self, programs: Path, drivers: Drivers, *settings: str) -> None:
+        """One member at a time, with a crash while the versions are mixed. The clients follow."""
         for done, bureau in enumerate(self.random.sample(FOUNDERS, len(FOUNDERS))):
             self._let_work_go_on(10)
             self.ledger.muniment(f"{bureau}-admin", "cluster", "drain", bureau, f"--wait={PATIENCE_S}")
@@ -61,7 +64,10 @@ class Incidents:
             self.ledger.wait_ready()
             if done == 1:
                 self.kill_the_leader()
-        self.ledger.programs = programs
+
+        self.ledger.upgrade_clients(programs)
+        for service in self.stage.services.values():
+            service.upgrade(drivers)
 
     def import_the_registry(self) -> None:
         """The first import is killed once it has written something, together with a member."""
@@ -148,6 +154,25 @@ class Incidents:
         self.portal.central.install_certificate(bureau, "clients/gateway")
         self.stage.services[bureau].kill("relay")
         self.stage.services[bureau].start_relay()
+
+    def restore_a_disk(self) -> None:
+        """An operator starts the leader from a volume snapshot, which lacks what it has acknowledged since."""
+        bureau = self.ledger.leader()
+        member = self.ledger.members[bureau]
+        data = self.ledger.machine(bureau) / "data"
+
+        member.send_signal(signal.SIGSTOP)
+        os.waitpid(member.pid, os.WUNTRACED)
+        snapshot = shutil.copytree(data, self.ledger.home / "snapshot")
+        member.send_signal(signal.SIGCONT)
+
+        self.ledger.wait_ready()
+        self._let_work_go_on()
+
+        self.ledger.kill(bureau)
+        shutil.rmtree(data)
+        shutil.move(snapshot, data)
+        self.ledger.start_all()
 
     def lose_a_machine(self) -> None:
         """Only the off-site repositories and one password are left, and they lack the last records."""

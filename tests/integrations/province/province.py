@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import os
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -11,18 +12,22 @@ from pathlib import Path
 import applications
 import honest
 import issuers
+import permits
 import postgres
+import service
 import unrelated
 from audit import Audit
 from bureau_audit import BureauAudit
-from consortium import COUNTY, DAY_S, NEWCOMER, SUPERVISOR, Consortium
+from consortium import COUNTY, DAY_S, FOUNDERS, NEWCOMER, SUPERVISOR, Consortium
 from databases import Database, MariaDb
+from department_audit import DepartmentAudit
+from floor import Floor
 from followers import Followers
 from harness import wait_until
 from incidents import Incidents
 from misconduct import LIES, MISUSES, RIVAL
 from portal import Portal
-from service import Service, build_drivers
+from service import Service
 from stage import Scene, Stage
 from traffic import Traffic
 from truth import own
@@ -45,8 +50,6 @@ DEFAULT_SPILL_BYTES = 64 << 20
 @dataclass
 class Plan:
     seed: int
-    # The programs with which the ledger starts.
-    first_programs: Path
     unrelated_records: int
     licences: int
     # The honest stories that begin with each incident.
@@ -58,29 +61,41 @@ class Plan:
 class Province:
     def __init__(self, stack: contextlib.ExitStack, home: Path, plan: Plan) -> None:
         self.plan, self.began = plan, time.monotonic()
-        self.ledger = Consortium(home, plan.first_programs, ("sha256", "blake3", "sm3")[plan.seed % 3])
+        self.ledger = Consortium(home, directory("MUNIMENT_RELEASED"), ("sha256", "blake3", "sm3")[plan.seed % 3])
         stack.callback(self.ledger.kill_all)
         # Ends everything but the members.
         self.clients = stack.enter_context(contextlib.ExitStack())
-        self.drivers = build_drivers(home)
+        self.released_sources = directory("MUNIMENT_RELEASED_SOURCE") / "tests/outbox"
+        released_classes = os.environ["MUNIMENT_RELEASED_CLASSPATH"]
+        self.drivers = service.build(self.released_sources / "driver", "Driver", released_classes, home / "released")
         self.mariadb = MariaDb(self.clients.callback, home / "mariadb", self.ledger.free_address())
         self.postgres = self.clients.enter_context(postgres.server(directory("MUNIMENT_POSTGRES_BIN")))
-        self.stage = Stage(self.ledger, plan.licences)
+        self.stage = Stage(self.ledger, plan.licences, self.build("permits", "Permits"))
         self.clients.callback(self.stage.clerks.shutdown, wait=False, cancel_futures=True)
         self.followers = Followers(self.clients.callback, self.ledger)
         self.traffic = Traffic(self.stage, plan.seed)
         self.incidents = Incidents(self.traffic, self.followers)
         self.random = self.incidents.random
         self.stories = itertools.cycle(self.random.sample(list(STORIES.items()), len(STORIES)))
+        self.sheet_stories = itertools.cycle(permits.STORIES)
+
+    def build(self, folder: str, java_class: str) -> service.Drivers:
+        """Compiles a service with the current libraries."""
+        classes = os.environ["MUNIMENT_CLASSPATH"]
+        return service.build(service.SOURCES / folder, java_class, classes, self.ledger.home / folder)
 
     def run(self) -> None:
         honest_acts = [self.found, self.enrol, self.work_honestly, self.audit_honest_work]
         for act in [*honest_acts, self.work_with_a_rival, self.audit_undecided, self.decide, self.go_to_court]:
             self.announce(act)
             act()
+
         truth = self.stage.truth
         found = Counter(f"{it.type} {it.state}" for action in truth.actions for it in action.findings)
         print(f"seed {self.plan.seed}: {len(truth.actions)} actions, {len(truth.exchanges)} exchanges, {dict(found)}")
+
+        self.announce(self.delete_old_reports)
+        self.delete_old_reports()
 
     def announce(self, step: Callable[[], object]) -> None:
         print(f"seed {self.plan.seed}, {time.monotonic() - self.began:3.0f} s: {step.__name__}", flush=True)
@@ -88,7 +103,7 @@ class Province:
     def found(self) -> None:
         self.ledger.offset_s = unrelated.first_offset_s()
         self.ledger.found()
-        unrelated.fill(self.ledger, self.plan.unrelated_records)
+        unrelated.fill(self.ledger, self.plan.unrelated_records, self.released_sources)
 
     def enrol(self) -> None:
         """This is three days ago, because Go programs cannot be given a later clock."""
@@ -111,8 +126,12 @@ class Province:
 
     def upgrade(self) -> None:
         spill_bytes = min(DEFAULT_SPILL_BYTES, 100 * self.plan.licences)
-        self.incidents.upgrade(directory("MUNIMENT_PROGRAMS"), f"state.spill_bytes={spill_bytes}")
+        self.drivers = self.build("driver", "Driver")
+        self.incidents.upgrade(directory("MUNIMENT_PROGRAMS"), self.drivers, f"state.spill_bytes={spill_bytes}")
         self.followers.start()
+
+        for department in self.stage.departments:
+            department.issue_certificates()
 
     def start_the_gateways(self) -> None:
         self.traffic.portal = Portal(self.clients.callback, self.stage)
@@ -126,6 +145,7 @@ class Province:
     def during(self, incident: Callable[[], object]) -> None:
         self.announce(incident)
         self.traffic.add(dict(itertools.islice(self.stories, self.plan.stories)))
+        self.traffic.add({it.__name__: it for it in itertools.islice(self.sheet_stories, 1)}, among=FOUNDERS)
 
         clerks_wait = self.stage.desk if self.incidents.is_outage(incident) else contextlib.nullcontext()
         with self.traffic.flowing(), clerks_wait:
@@ -145,6 +165,7 @@ class Province:
         audit.records()
         self.ledger.offset_s = 2 * DAY_S
         audit.findings()
+        self.audit_departments(audit)
         self.ledger.offset_s = 0
         planted = [it for action in self.stage.truth.actions for it in action.findings if it.type != "form"]
         audit.compare("the truth", [], (it for it in planted if it.state != "cleared"))
@@ -154,11 +175,16 @@ class Province:
         for bureau in self.followers.readers:
             self.followers.export(bureau)
 
+    def audit_departments(self, audit: Audit) -> None:
+        for department in self.stage.departments:
+            DepartmentAudit(audit, department).check_all()
+
     def work_with_a_rival(self) -> None:
         portal = self.incidents.portal
         for incident in self.random.sample(self.incidents.accidents(), self.plan.dishonest_rounds):
             self.traffic.add({it.__name__: it for it in MISUSES})
             self.traffic.add({it.__name__: it for it in LIES}, provider=RIVAL)
+            self.traffic.add({it.__name__: it for it in permits.MISUSES}, among=FOUNDERS)
             self.during(incident)
             wait_until("the gateway refuses an attempt", lambda: portal.call("hefei", purpose="marketing") == 403)
         self.traffic.finish()
@@ -187,6 +213,7 @@ class Province:
         audit = Audit(self.stage)
         for check in (audit.records, audit.findings, audit.reports):
             check()
+        self.audit_departments(audit)
 
         self.followers.catch_up()
         for bureau in self.followers.readers:
@@ -204,5 +231,27 @@ class Province:
         self.ledger.muniment(SUPERVISOR, "audit", "run", "--checkpoint=first.receipt")
         self.ledger.stop_all()
         audit.package(f"org:{RIVAL}")
+        audit.files()
+        audit.conclude()
+
+    def delete_old_reports(self) -> None:
+        """Only the expired reports and their findings go. Everything else is as before, and still verifies."""
+        floor = Floor(self.stage)
+        floor.let_years_pass()
+        floor.report_accesses()
+        floor.adopt()
+        floor.forget_expired_reports()
+
+        audit = Audit(self.stage)
+        audit.records()
+        audit.findings()
+        self.audit_departments(audit)
+
+        self.followers.catch_up()
+        for bureau in self.followers.readers:
+            BureauAudit(audit, self.followers, bureau).inbox()
+
+        self.ledger.muniment(SUPERVISOR, "audit", "run", "--checkpoint=first.receipt")
+        self.ledger.stop_all()
         audit.files()
         audit.conclude()

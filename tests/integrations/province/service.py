@@ -1,7 +1,6 @@
 """A bureau's service and its relay: the Go or Java driver of tests/integrations/outbox."""
 
 import base64
-import os
 import subprocess
 import threading
 from collections.abc import Mapping, Sequence
@@ -9,22 +8,32 @@ from pathlib import Path
 
 from databases import Database
 from encoding import encode
-from harness import ENVIRONMENT, ROOT, Defer, run
+from harness import ENVIRONMENT, ROOT, Defer, Json, run
 from truth import Action
 
 Drivers = Mapping[str, Sequence[str]]
 
+SOURCES = ROOT / "tests/integrations/outbox"
+QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
 
-def build_drivers(into: Path) -> Drivers:
-    """Returns each language's command."""
-    sources, classes = ROOT / "tests/integrations/outbox", os.environ["MUNIMENT_CLASSPATH"]
-    quick = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"]
-    run(["go", "build", "-ldflags=-s", "-o", into / "driver", "./driver"], sources)
-    run(
-        ["javac", *(f"-J{it}" for it in quick), "-proc:none", "-cp", classes, "-d", into, "driver/Driver.java"], sources
-    )
-    java = ["java", *quick, "--enable-native-access=ALL-UNNAMED", "-cp", f"{into}:{classes}", "Driver"]
-    return {"go": [f"{into}/driver"], "java": java}
+
+def build(package: Path, java_class: str, class_path: str, into: Path) -> Drivers:
+    """Compiles a folder's Go and Java program into a new directory, and returns each language's command."""
+    into.mkdir()
+    run(["go", "build", "-ldflags=-s", "-o", into / "go"], package)
+
+    javac = ["javac", *(f"-J{option}" for option in QUICK_JVM), "-proc:none"]
+    run([*javac, "-cp", class_path, "-d", into, f"{java_class}.java"], package)
+
+    java = ["java", *QUICK_JVM, "--enable-native-access=ALL-UNNAMED", "-cp", f"{into}:{class_path}", java_class]
+    return {"go": [f"{into}/go"], "java": java}
+
+
+def ask_for_permits(driver: Sequence[str], home: Path, context: str, planned: Sequence[Json]) -> list[int | None]:
+    """Returns the leaf of each permit, or `None` if it was denied."""
+    records = [base64.b64encode(encode(record)).decode() for record in planned]
+    results = run([*driver, home / "ledger/moved.toml", context, *records]).stdout.split()
+    return [None if result == "denied" else int(result) for result in results]
 
 
 class Service:
@@ -35,9 +44,19 @@ class Service:
         self.unsent: dict[int, Action] = {}
         self._processes: dict[str, subprocess.Popen[str]] = {}
         defer(self.close)
+        self._start_both()
+
+    def _start_both(self) -> None:
         self._start("service")
         self.start_relay()
         self._read()
+
+    def upgrade(self, drivers: Drivers) -> None:
+        """Restarts it with another release's library."""
+        with self.lock:
+            self.close()
+            self.driver = drivers[self.language]
+            self._start_both()
 
     def _start(self, role: str, *arguments: str) -> None:
         command = [*self.driver, role, self.database.address(self.language), *arguments]

@@ -12,9 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 
 from consortium import DAY_S, Consortium
+from departments import of_the_founders
 from harness import Json
 from registry import CITIZENS, ISSUER, Registry
-from service import Service
+from service import Drivers, Service
 from truth import Action, Exchange, Truth
 
 Steps = Iterator[None]
@@ -34,8 +35,10 @@ def rfc3339(at_ms: int) -> str:
 class Stage:
     """What all stories share."""
 
-    def __init__(self, ledger: Consortium, licences: int) -> None:
+    def __init__(self, ledger: Consortium, licences: int, permit_drivers: Drivers) -> None:
         self.ledger, self.truth = ledger, Truth()
+        self.departments = of_the_founders(ledger)
+        self.permit_drivers = permit_drivers
         self.registry = Registry(ledger, self.truth, licences)
         self.services: dict[str, Service] = {}
         # A grant for each provider and consumer, which never changes.
@@ -113,28 +116,37 @@ class Scene:
             self.stage.awaited |= unsent
             yield
 
-    def command(self, bureau: str, *arguments: str, stdin: str = "", code: int = 0) -> Generator[None, None, Json]:
-        """Has a clerk run a command, once the newest rules are in force, and returns its output."""
-        ledger = self.stage.ledger
-        while not ledger.has_newest_rules:
+    def at_desk[T](self, work: Callable[[], T]) -> Generator[None, None, T]:
+        """Has a clerk do some work, once the newest rules are in force, and returns its result."""
+        while not self.stage.ledger.has_newest_rules:
             yield
+
+        def run() -> T:
+            with self.stage.desk:
+                return work()
+
+        running = self.stage.clerks.submit(run)
+        while not running.done():
+            yield
+
+        return running.result()
+
+    def command(self, bureau: str, *arguments: str, stdin: str = "", code: int = 0) -> Generator[None, None, Json]:
+        """Has a clerk run a command, and returns its output."""
+        ledger = self.stage.ledger
 
         def run() -> str:
             # A colleague may give the same grantee another grant at that moment. The clerk then decides again.
             while True:
-                with self.stage.desk:
-                    done = ledger.muniment(bureau, *arguments, "--output=json", stdin=stdin, code=None)
+                done = ledger.muniment(bureau, *arguments, "--output=json", stdin=stdin, code=None)
                 if done.returncode == code or "came first" not in done.stderr:
                     break
 
             assert done.returncode == code, f"{arguments}: exit code {done.returncode}\n{done.stdout}{done.stderr}"
             return done.stdout
 
-        running = self.stage.clerks.submit(run)
-        while not running.done():
-            yield
-
-        return json.loads(running.result() or "null")
+        output = yield from self.at_desk(run)
+        return json.loads(output or "null")
 
     def enter(self, action: Action, *arguments: str, stdin: str = "") -> Steps:
         """Records an action with a command. Half the time, the clerk then repeats it by mistake."""

@@ -9,8 +9,6 @@ from pathlib import Path
 
 from province import STORIES, Plan, Province
 
-from cluster import directory
-
 
 def play(plan):
     home = Path(tempfile.mkdtemp(prefix="province-"))
@@ -27,7 +25,7 @@ def number(variable, default):
 class Short(unittest.TestCase):
     def test_the_ledger_agrees_with_the_truth(self):
         sizes = {"unrelated_records": 2_000, "licences": 500, "stories": 6, "dishonest_rounds": 1}
-        play(Plan(number("MUNIMENT_SEED", 0), directory("MUNIMENT_RELEASED"), **sizes))
+        play(Plan(number("MUNIMENT_SEED", 0), **sizes))
 
 
 class Long(unittest.TestCase):
@@ -36,4 +34,4 @@ class Long(unittest.TestCase):
         sizes |= {"licences": number("MUNIMENT_LICENCES", 20_000), "stories": len(STORIES), "dishonest_rounds": 3}
 
         for seed in range(number("MUNIMENT_SEED", 1), number("MUNIMENT_SEED", 3) + 1):
-            play(Plan(seed, directory("MUNIMENT_RELEASED"), **sizes))
+            play(Plan(seed, **sizes))

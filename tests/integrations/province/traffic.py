@@ -4,7 +4,7 @@ import contextlib
 import itertools
 import random
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from central import ROUTES
@@ -24,14 +24,15 @@ class Traffic:
         self._playing: list[Steps] = []
         self._accesses = itertools.count()
 
-    def add(self, stories: Mapping[str, Story], provider: str | None = None) -> None:
+    def add(self, stories: Mapping[str, Story], provider: str | None = None, among: Sequence[str] = ()) -> None:
         """Stories begin one after another, during the next incidents."""
         for name, story in stories.items():
-            self._waiting.append(self._cast(f"{name}, round {self.stage.round}", story, provider))
+            self._waiting.append(self._cast(f"{name}, round {self.stage.round}", story, provider, among))
 
-    def _cast(self, name: str, story: Story, provider: str | None = None) -> Steps:
+    def _cast(self, name: str, story: Story, provider: str | None = None, among: Sequence[str] = ()) -> Steps:
         name = f"{name}, seed {self.seed}"
-        pairs = [it for it in itertools.permutations(list(self.stage.services), 2) if provider in (None, it[0])]
+        bureaus = among or list(self.stage.services)
+        pairs = [it for it in itertools.permutations(bureaus, 2) if provider in (None, it[0])]
         scene = Scene(self.stage, name, random.Random(f"cast {name}").choice(pairs))
 
         def steps() -> Steps:

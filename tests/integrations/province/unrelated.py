@@ -1,9 +1,10 @@
 """The traffic of two further cities, which fills the ledger months before the stories begin."""
 
 import time
+from pathlib import Path
 
 from consortium import DAY_S, SHARING_ROLES, Consortium
-from harness import ROOT, run
+from harness import run
 
 # The contexts that tests/integrations/outbox/traffic expects, with their bureaus' numbers.
 CITIES = {"city-0": 102, "city-1": 103}
@@ -16,13 +17,13 @@ def first_offset_s() -> int:
     return (now // DAY_S - DAYS_AGO) * DAY_S - now
 
 
-def fill(ledger: Consortium, records: int) -> None:
+def fill(ledger: Consortium, records: int, sources: Path) -> None:
     """Writes about so many reports, of which some have faults."""
     for city, number in CITIES.items():
         ledger.admit_without_member(city, number, SHARING_ROLES)
 
     program = ledger.home / "traffic"
-    run(["go", "build", "-ldflags=-s", "-o", program, "./traffic"], ROOT / "tests/integrations/outbox")
+    run(["go", "build", "-ldflags=-s", "-o", program, "./traffic"], sources)
     day = ledger.now_ms() // 1000 // DAY_S
     command = [str(it) for it in (program, ledger.home / "ledger/moved.toml", len(CITIES), day)]
 
