@@ -162,6 +162,10 @@ pub(super) fn keep(dir: &Path, file: &str, issued: Issued) -> anyhow::Result<Str
     write(&certificate, issued.certificate)?;
 
     let wider = scope::wider_copies(dir, &own, file)?;
+    if !wider.is_empty() && dir.join("ca.key").exists() {
+        let list = revoke::run(dir, &wider, DAYS)?;
+        return Ok(format!("\n  revoked the earlier ones with a wider scope{warning}\n{list}"));
+    }
     if !wider.is_empty() {
         let remedy = scope::how_to_revoke(dir, &wider);
         return Ok(format!("\n  EARLIER ONES WITH A WIDER SCOPE STAY VALID; {remedy}{warning}"));

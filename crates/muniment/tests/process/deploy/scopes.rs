@@ -45,19 +45,16 @@ fn a_new_certificate_needs_a_choice_which_renewals_keep() {
 }
 
 #[test]
-fn wider_certificates_are_reported_until_they_are_revoked() {
+fn narrowing_a_scope_revokes_the_wider_certificates() {
     let bureaus = finished();
-    let has_problem = || problems(&bureaus).iter().any(|subject| subject == "scope");
+    run(&bureaus, &format!("{ISSUE} --client health --role client --whole-bureau")).expect_code(0);
 
-    let wider = format!("{ISSUE} --client health --role client --whole-bureau; {}", block(PAGE, "issue"));
-    run(&bureaus, &wider).expect_code(0);
-    let narrowed =
-        run(&bureaus, &format!("{ISSUE} --client health --acts-for org:hefei-health")).expect_code(0);
-    assert!(has_problem());
+    let renewed = run(&bureaus, &format!("{ISSUE} --client health")).expect_code(0);
+    assert!(!renewed.stdout.contains("revoked certificates"));
 
-    let revoked = run(&bureaus, narrowed.stdout.split('`').nth(1).unwrap()).expect_code(0);
-    assert_has(&revoked.stdout, "revoked certificates: 2");
-    assert!(!has_problem());
+    let narrowed = run(&bureaus, block(PAGE, "issue")).expect_code(0);
+    assert_has(&narrowed.stdout, "revoked certificates: 2");
+    assert!(!problems(&bureaus).iter().any(|subject| subject == "scope"));
 }
 
 #[test]
@@ -68,7 +65,7 @@ fn a_deployed_bridge_keeps_its_scope_even_if_its_certificate_is_lost() {
     run(&bureaus, &format!("{AGAIN} --to systemd --bridge audit.toml")).expect_code(0);
 
     let said = run(&bureaus, block(PAGE, "deploy")).expect_code(0).stdout;
-    assert_has(&said, "revoked the bridge's certificates");
+    assert_has(&said, "revoked the earlier ones with a wider scope");
     assert_eq!(deployed(), expected);
 
     for cause in
