@@ -32,6 +32,8 @@ Runs all targets, or those named. Each continues with the corpus of its last run
   followers   a follower that starts on damaged files, or on other rows in its table
   audits      the state of a resumed audit, and the next run's use of it
   exports     the manifests of a Parquet export
+  workbooks   the sheet, styles and texts of an .xlsx file
+  texts       certificates' scopes, proposals of a floor, and the numbers and lists in cells
   go          every fuzz test in clients/go/verify; or name one, such as FuzzReceipt
 
   --seconds N    how long each target runs (default: 300)
@@ -39,7 +41,7 @@ Runs all targets, or those named. Each continues with the corpus of its last run
   --replay FILE  run a Rust target on one input";
 
 /// The programs of `fuzz/Cargo.toml`.
-pub(crate) const TARGETS: [&str; 18] = [
+pub(crate) const TARGETS: [&str; 20] = [
     "records",
     "receipts",
     "rosters",
@@ -58,6 +60,8 @@ pub(crate) const TARGETS: [&str; 18] = [
     "followers",
     "audits",
     "exports",
+    "workbooks",
+    "texts",
 ];
 const CARGO_FUZZ_VERSION: &str = "0.13.2";
 const GO_PACKAGE: &str = "./verify";

@@ -85,6 +85,14 @@ impl Target for Dumps {
             (0x20, 29, 32),
             (0x21, 8, 16),
             (0x22, 0, 8),
+            (0x24, 12, 48),
+            (0x25, 20, 8),
+            (0x26, 0, 8),
+            (0x27, 8, 8),
+            (0x28, 8, 5),
+            (0x29, 12, 4),
+            (0x2a, 12, 4),
+            (0x2b, 0, 2),
         ];
         let later = later
             .map(|(prefix, key, value)| seed(1, &[vec![prefix], vec![0; key]].concat(), &vec![0; value]));
@@ -206,7 +214,7 @@ fn with_checksum(content: &[u8]) -> Vec<u8> {
 }
 
 fn is_stored(key: &[u8]) -> bool {
-    matches!(key[2], 0x05 | 0x06 | 0x08..=0x0b | 0x10..=0x13 | 0x17..=0x1a | 0x1d..=0x21)
+    matches!(key[2], 0x05 | 0x06 | 0x08..=0x0b | 0x10..=0x13 | 0x17..=0x1a | 0x1d..=0x21 | 0x23..=0x25 | 0x27..=0x2a)
 }
 
 fn objects_of(state: &[u8]) -> Objects {

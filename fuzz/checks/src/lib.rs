@@ -26,6 +26,8 @@ mod rows;
 mod stores;
 mod tables;
 mod target;
+mod texts;
+mod workbooks;
 mod zips;
 
 /// The ledger in memory on which `muniment-findings` is tested.
@@ -78,6 +80,8 @@ pub use crate::stores::Stores;
 pub use crate::tables::Tables;
 use crate::target::check_seeds;
 pub use crate::target::{Case, Target};
+pub use crate::texts::Texts;
+pub use crate::workbooks::Workbooks;
 pub use crate::zips::Zips;
 
 thread_local! {
@@ -151,6 +155,7 @@ mod tests {
         records: Records, receipts: Receipts, rosters: Rosters, packages: Packages,
         peers: Peers, backups: Backups, rows: Rows, bodies: Bodies,
         zips: Zips, dumps: Dumps, tables: Tables, replies: Replies, console: Console,
-        roster_all: RosterAll, stores: Stores, followers: Followers, audits: Audits
+        roster_all: RosterAll, stores: Stores, followers: Followers, audits: Audits,
+        workbooks: Workbooks, texts: Texts
     );
 }
