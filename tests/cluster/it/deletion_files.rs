@@ -209,9 +209,8 @@ fn only_whole_segments_below_the_leaf_and_the_floor_are_deleted_once_all_dumps_a
 
     let mut are_kept = Vec::new();
     let leaves = LeafIndex(first_leaf(7).0 - 1)..LeafIndex(first_leaf(7).0 + 1);
-    view.each_record_or_deleted(leaves.clone(), |body| are_kept.push(body.is_some())).unwrap();
+    view.each_record_or_deleted(leaves, |body| are_kept.push(body.is_some())).unwrap();
     assert_eq!(are_kept, [false, true]);
-    assert!(matches!(view.each_record(leaves, |_, _| ()), Err(StorageError::Pruned { .. })));
 
     let mut node = node.after_deleting(11);
     node.certify(30);

@@ -181,20 +181,6 @@ impl ErrorReport {
         Ok(report)
     }
 
-    /// Decodes a write's status. A transport failure becomes OUTCOME_UNKNOWN: the write may have happened.
-    ///
-    /// # Errors
-    /// [`Unreported`] for other bare codes, such as UNIMPLEMENTED, and for reasons of a newer build.
-    pub fn of_write(status: &tonic::Status) -> Result<Self, Unreported> {
-        match Self::from_status(status) {
-            Err(Unreported::Bare {
-                code: Code::DeadlineExceeded | Code::Cancelled | Code::Unavailable | Code::Unknown,
-                message,
-            }) => Ok(Self::new(Reason::OutcomeUnknown, message)),
-            read => read,
-        }
-    }
-
     fn add_detail(&mut self, detail: ErrorDetail) {
         let violation = |subject, description| Violation { subject, description };
 
@@ -317,14 +303,10 @@ mod tests {
     #[test]
     fn a_bare_or_foreign_status_is_not_decoded_as_a_report() {
         let bare = |code| tonic::Status::new(code, "upstream connect error");
-        let unknown_outcome = [Code::Unavailable, Code::DeadlineExceeded, Code::Cancelled, Code::Unknown];
-        for code in unknown_outcome {
+        for code in [Code::Unavailable, Code::DeadlineExceeded, Code::Cancelled, Code::Unknown] {
             let message = "upstream connect error".to_owned();
             assert_eq!(ErrorReport::from_status(&bare(code)), Err(Unreported::Bare { code, message }));
-            let written = ErrorReport::of_write(&bare(code)).map(|report| report.reason);
-            assert_eq!(written, Ok(Reason::OutcomeUnknown), "{code:?}");
         }
-        assert!(ErrorReport::of_write(&bare(Code::Unimplemented)).is_err(), "certainly not written");
         let foreign =
             ErrorDetails::with_error_info("NOT_LEADER", "other.example", std::collections::HashMap::new());
         let foreign = tonic::Status::with_error_details(Code::Unavailable, "no", foreign);

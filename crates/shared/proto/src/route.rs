@@ -1,7 +1,7 @@
 //! The sender and addressee of a peer message.
 
 use bytes::Bytes;
-use muniment_core::{LedgerId, NodeId, Reason};
+use muniment_core::{LedgerId, NodeId};
 
 use crate::field_error::FieldError;
 use crate::identifiers::{ledger_id, node_id};
@@ -16,32 +16,6 @@ pub struct Route {
     pub from: NodeId,
     /// The addressee.
     pub to: NodeId,
-}
-
-impl Route {
-    /// Checks that the message is for this node of this ledger. The caller must check that the certificate
-    /// belongs to the bureau of `from`.
-    ///
-    /// # Errors
-    /// LEDGER_ID_MISMATCH, NOT_PERMITTED.
-    pub fn check_addressee(&self, ledger: &LedgerId, me: NodeId) -> Result<(), FieldError> {
-        if self.ledger_id != *ledger {
-            let detail = format!("names ledger {}; this node belongs to {ledger}", self.ledger_id);
-            return Err(FieldError::new(Reason::LedgerIdMismatch, "route.ledger_id", detail));
-        }
-
-        if self.to != me {
-            let detail = format!("names node {}; this is node {me}: check its address", self.to);
-            return Err(FieldError::new(Reason::NotPermitted, "route.to_node_id", detail));
-        }
-
-        if self.from == me {
-            let detail = format!("names node {me}, which is the recipient");
-            return Err(FieldError::new(Reason::NotPermitted, "route.from_node_id", detail));
-        }
-
-        Ok(())
-    }
 }
 
 impl From<Route> for v1::Route {
@@ -73,18 +47,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_route_round_trips_and_is_valid_only_at_its_addressee() {
+    fn a_route_round_trips() {
         let ledger = LedgerId([7; 32]);
         let route = Route { ledger_id: ledger, from: NodeId(1), to: NodeId(2) };
         assert_eq!(Route::try_from(Some(v1::Route::from(route))), Ok(route));
         assert_eq!(Route::try_from(None).expect_err("it is missing").field, "route");
         let nobody = v1::Route { from_node_id: 0, ..route.into() };
         assert_eq!(Route::try_from(Some(nobody)).expect_err("ids are from 1").field, "route.from_node_id");
-        assert_eq!(route.check_addressee(&ledger, NodeId(2)), Ok(()));
-        let reason = |ledger, me| route.check_addressee(&ledger, me).map_err(|error| error.reason);
-        assert_eq!(reason(LedgerId([8; 32]), NodeId(2)), Err(Reason::LedgerIdMismatch));
-        assert_eq!(reason(ledger, NodeId(3)), Err(Reason::NotPermitted));
-        let own = Route { from: NodeId(2), ..route };
-        assert!(own.check_addressee(&ledger, NodeId(2)).is_err(), "a node has nothing to say to itself");
     }
 }

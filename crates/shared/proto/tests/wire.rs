@@ -31,7 +31,7 @@ fn largest_error() -> ErrorReport {
 impl PeerService for Echo {
     async fn call(&self, request: Request<CallRequest>) -> Result<Response<CallResponse>, Status> {
         let request = request.into_inner();
-        Route::try_from(request.route)?.check_addressee(&LEDGER, ME)?;
+        Route::try_from(request.route)?;
         match request.payload.is_empty() {
             true => Err(largest_error().into()),
             false => Ok(Response::new(CallResponse { answered: true, payload: request.payload })),
@@ -63,25 +63,20 @@ async fn client() -> PeerServiceClient<tonic::transport::Channel> {
     PeerServiceClient::connect(format!("http://{address}")).await.expect("it listens")
 }
 
-fn request(to: NodeId, payload: &'static [u8]) -> CallRequest {
-    let route = Route { ledger_id: LEDGER, from: NodeId(1), to };
+fn request(payload: &'static [u8]) -> CallRequest {
+    let route = Route { ledger_id: LEDGER, from: NodeId(1), to: ME };
     CallRequest { route: Some(route.into()), lane: 1, payload: payload.into() }
 }
 
 #[tokio::test]
 async fn payloads_and_the_largest_error_come_through_a_socket_unchanged() {
     let mut client = client().await;
-    let response = client.call(request(ME, b"payload")).await.expect("it is answered").into_inner();
+    let response = client.call(request(b"payload")).await.expect("it is answered").into_inner();
     assert_eq!(response, CallResponse { answered: true, payload: b"payload"[..].into() });
 
-    let status = client.call(request(ME, b"")).await.expect_err("that is refused");
+    let status = client.call(request(b"")).await.expect_err("that is refused");
     let read = ErrorReport::from_status(&status).expect("a member said it");
     let sent = ErrorReport::from_status(&largest_error().into_status()).expect("own statuses are read");
     assert_eq!(read, sent);
     assert_eq!((read.violations.len(), read.number(metadata::OMITTED)), (8, Some(1)));
-
-    let status = client.call(request(NodeId(3), b"payload")).await.expect_err("it is for another node");
-    let read = ErrorReport::from_status(&status).expect("a member said it");
-    assert_eq!(read.reason, Reason::NotPermitted);
-    assert!(read.message.starts_with("route.to_node_id: names node 3"), "{}", read.message);
 }

@@ -43,23 +43,8 @@ impl View {
         Ok(rows.iter().map(LeafAddress::of).collect())
     }
 
-    /// Visits the blind and record bytes of each leaf in order. Each frame's checksum is verified.
-    ///
-    /// # Errors
-    /// As [`View::record`], for the first leaf that fails.
-    pub fn each_record(
-        &self,
-        leaves: Range<LeafIndex>,
-        mut visit: impl FnMut(Blind, &[u8]),
-    ) -> Result<(), StorageError> {
-        self.try_each_record(leaves, |leaf, body| {
-            let (blind, record) = body.ok_or(StorageError::Pruned { leaf })?;
-            visit(blind, record);
-            Ok(())
-        })
-    }
-
-    /// As [`View::each_record`], but visits a deleted report with `None`.
+    /// Visits the blind and record bytes of each leaf in order, and a deleted report with `None`. Each frame's checksum
+    /// is verified.
     ///
     /// # Errors
     /// As [`View::stub`], for the first leaf that fails.
@@ -67,17 +52,6 @@ impl View {
         &self,
         leaves: Range<LeafIndex>,
         mut visit: impl FnMut(Option<(Blind, &[u8])>),
-    ) -> Result<(), StorageError> {
-        self.try_each_record(leaves, |_, body| {
-            visit(body);
-            Ok(())
-        })
-    }
-
-    fn try_each_record(
-        &self,
-        leaves: Range<LeafIndex>,
-        mut visit: impl FnMut(LeafIndex, Option<(Blind, &[u8])>) -> Result<(), StorageError>,
     ) -> Result<(), StorageError> {
         let end = |address: &Address| u64::from(address.record.offset) + address.frame_length() as u64;
         let follows = |one: &Address, next: &Address| {
@@ -87,7 +61,6 @@ impl View {
         let mut read = || {
             let addresses = self.addresses(leaves.start.0..leaves.end.0)?;
             let mut bytes = Vec::new();
-            let mut leaf = leaves.start;
 
             for run in addresses.chunk_by(follows).flat_map(|run| run.chunks(FRAMES_PER_READ)) {
                 bytes.resize(run.iter().map(Address::frame_length).sum(), 0);
@@ -96,9 +69,7 @@ impl View {
                 let mut rest = &bytes[..];
                 for address in run {
                     let (frame, later) = rest.split_at(address.frame_length());
-                    visit(leaf, is_kept.then(|| self.record_in(address, frame)).transpose()?)?;
-
-                    leaf.0 += 1;
+                    visit(is_kept.then(|| self.record_in(address, frame)).transpose()?);
                     rest = later;
                 }
             }
