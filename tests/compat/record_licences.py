@@ -43,7 +43,8 @@ def write(cluster: Cluster, source: Path) -> None:
     registry = cluster.home / "registry"
     registry.mkdir()
 
-    guide = (source / "docs/import.md").read_text().replace("permit-serial:", "licence:")
+    pages = "".join(page.read_text() for page in (source / "docs").glob("*.md"))
+    guide = pages.replace("permit-serial:", "licence:")
     (mapping,) = re.findall(r'```toml\n(name = "licence-registry".*?)```', guide, re.DOTALL)
     (registry / "mapping.toml").write_text(mapping)
     for position in range(len(IMPORTS)):

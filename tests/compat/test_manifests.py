@@ -21,7 +21,7 @@ from cluster import ENVIRONMENT, directory, event, run, wait_until
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
 ROOT = Path(__file__).resolve().parents[2]
 ACCESS = {"side": "SIDE_PROVIDER", "provider": "org:a", "consumer": "org:b", "data_set": "dataset:c"}
-# What docs/gateway.md has an operator write.
+# What tests/packaging/by-hand.md has an operator write.
 BRIDGE_CONTEXTS = """\
 current = "bridge"
 
@@ -245,7 +245,7 @@ class Clients(Deployment):
         (self.volume(volume) / "contexts.toml").write_text(contexts.replace("muniment.hefei.example:7443", endpoint))
 
     def start_bridge(self, name, role, pod, container, config):
-        """Writes the configuration and the context of docs/gateway.md, and waits for the probes."""
+        """Writes the configuration and the context of tests/packaging/by-hand.md, and waits for the probes."""
         root, stored = self.home / "roots" / name / container["name"], bridge.Bridge(self.cluster, name)
         secret = next(volume["secret"] for volume in pod["volumes"] if volume["name"].endswith("client"))
         self.fill_client(secret["secretName"], role, BRIDGE_CONTEXTS.replace('"/', f'"{root}/'), "tls.crt", "tls.key")

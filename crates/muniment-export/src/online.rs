@@ -143,7 +143,7 @@ impl Comparison<'_> {
     }
 }
 
-/// Reinstating a bureau, or registering one under a listed name, changes the owners in earlier records.
+/// Registering a bureau under a listed name changes the owners in earlier records.
 fn compare_rows<'a>(
     leaf: LeafIndex,
     mut row: Row<'a>,

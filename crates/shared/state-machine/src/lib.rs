@@ -13,7 +13,7 @@
 //!
 //! # Design of the rules
 //!
-//! Each version in [`rules`] wraps the frozen code of the one before. `docs/operate/upgrade.md` lists
+//! Each version in [`rules`] wraps the frozen code of the one before. `docs/reference/rules.md` lists
 //! the versions. [`Ledger`] selects the one in force, and `Replay` judges stored leaves again for an audit.
 //!
 //! - Rules and read rights compare names only through `ReadState::is_same_party` and `Names::owner`, so all

@@ -9,7 +9,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     # Shippers: kubectl label namespace NAME muniment-shipper=allowed
-    # An API server has no namespace, and needs an `ipBlock`: see docs/gateway.md.
+    # An API server has no namespace, and needs an `ipBlock`: see docs/operate/deployment.md.
     - ports: [{ port: intake }]
       from:
         - namespaceSelector:

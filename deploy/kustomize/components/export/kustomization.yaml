@@ -1,4 +1,4 @@
-# An hourly export to Parquet. It needs the Secret `muniment-export-client`: see docs/analytics.md.
+# An hourly export to Parquet. It needs the Secret `muniment-export-client`, which `munimentd setup deploy --export` writes.
 # List it after ../networkpolicy.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

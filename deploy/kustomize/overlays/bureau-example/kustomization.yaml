@@ -19,7 +19,7 @@ components:
   # - ../../components/backup-certificate # for `backup-secret`, with cert-manager
   # - ../../components/offsite # after `backup`
   # - ../../components/restore # only during a restore
-  # - ../../components/bridge # see docs/gateway.md
+  # - ../../components/bridge # see docs/operate/deployment.md
   # - ../../components/watcher # for alerts about findings and cases
   # - ../../components/console # see docs/operate/deployment.md
   # - ../../components/watcher-store # after `watcher`; see docs/operate/monitoring.md

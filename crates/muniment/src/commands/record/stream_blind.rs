@@ -1,4 +1,4 @@
-//! The blind of a record that has a stream (`docs/clients/README.md`, "Outbox tables").
+//! The blind of a record that has a stream (`docs/clients/README.md`, "Streams").
 //!
 //! The ledger compares the digest of blind and bytes. With a random blind, a record that is submitted again
 //! would count as other content, and be appended twice.
