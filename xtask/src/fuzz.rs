@@ -15,8 +15,8 @@ pub(crate) const USAGE: &str = "usage: cargo xtask fuzz [TARGET...] [--seconds N
 Runs all targets, or those named. Each continues with the corpus of its last run, in target/fuzz/.
 
   records     canonical records against prost; field limits, identifiers and spellings
-  receipts    receipts, conflict files and saved answers; then the Python and TypeScript verifiers on that corpus
-  rosters     trust files, rosters, founding files, join requests and notes; then Python on those trust files
+  receipts    receipts, conflict files and saved answers; then the TypeScript verifier on that corpus
+  rosters     trust files, rosters, founding files, join requests and notes
   packages    evidence packages, their zip files, and time-stamp tokens
   peers       messages between nodes, and batches
   backups     snapshot manifests and backups
