@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import applications
+import department_stories
 import honest
 import issuers
-import permits
 import postgres
 import service
 import unrelated
@@ -77,7 +77,7 @@ class Province:
         self.incidents = Incidents(self.traffic, self.followers)
         self.random = self.incidents.random
         self.stories = itertools.cycle(self.random.sample(list(STORIES.items()), len(STORIES)))
-        self.sheet_stories = itertools.cycle(permits.STORIES)
+        self.sheet_stories = itertools.cycle(department_stories.STORIES)
 
     def build(self, folder: str, java_class: str) -> service.Drivers:
         """Compiles a service with the current libraries."""
@@ -184,7 +184,7 @@ class Province:
         for incident in self.random.sample(self.incidents.accidents(), self.plan.dishonest_rounds):
             self.traffic.add({it.__name__: it for it in MISUSES})
             self.traffic.add({it.__name__: it for it in LIES}, provider=RIVAL)
-            self.traffic.add({it.__name__: it for it in permits.MISUSES}, among=FOUNDERS)
+            self.traffic.add({it.__name__: it for it in department_stories.MISUSES}, among=FOUNDERS)
             self.during(incident)
             wait_until("the gateway refuses an attempt", lambda: portal.call("hefei", purpose="marketing") == 403)
         self.traffic.finish()
