@@ -94,7 +94,6 @@ class Sharing:
         if leaf is None:
             for report in exchange.reports:
                 report.body["outcome"] = "OUTCOME_REFUSED"
-                report.use = None
                 del report.body["rows"]
 
         provided.leaf = leaf

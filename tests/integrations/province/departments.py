@@ -54,7 +54,7 @@ class Department:
             self.ledger.issue(self.bureau, name, "--role=client", "--acts-for", self.party)
 
     def catalogue(self) -> Sheet:
-        return Sheet(self, "catalogue", "list", "--provider", self.party)
+        return Sheet(self, "catalogue", "list", "--provider", self.bureau)
 
     def given(self) -> Sheet:
         return Sheet(self, "authorisation", "list", "--given")

@@ -48,7 +48,11 @@ class Followers:
     def catch_up(self) -> None:
         """Updates the stores, while no follower runs."""
         for bureau in self.readers:
-            self._refuse_rebuilds(self.ledger.muniment(bureau, "finding", "watch", self.store(bureau), "--once").stderr)
+            self._refuse_rebuilds(self.update(bureau))
+
+    def update(self, bureau: str) -> str:
+        """Updates or rebuilds one store, and returns the log."""
+        return self.ledger.muniment(bureau, "finding", "watch", self.store(bureau), "--once").stderr
 
     def _refuse_rebuilds(self, log: str) -> None:
         if lines := REBUILT.findall(log):

@@ -247,8 +247,9 @@ class Province:
         audit.findings()
         self.audit_departments(audit)
 
-        self.followers.catch_up()
+        # A floor makes each follower rebuild its store, without the expired reports.
         for bureau in self.followers.readers:
+            self.followers.update(bureau)
             BureauAudit(audit, self.followers, bureau).inbox()
 
         self.ledger.muniment(SUPERVISOR, "audit", "run", "--checkpoint=first.receipt")
