@@ -1,9 +1,13 @@
 """Compares what one department sees with the truth."""
 
+import re
 from collections.abc import Hashable, Iterable
 
 from audit import GOVERNANCE, Audit
 from departments import Department
+
+# The kinds that every department reads: the catalogue, and the records about the ledger itself.
+COMMON = re.compile(f"catalogue_|{GOVERNANCE.pattern}")
 
 
 class DepartmentAudit:
@@ -24,7 +28,7 @@ class DepartmentAudit:
         """Beside the common catalogue, it reads only what names it. Its bureau's other records are withheld."""
         rows = self.ledger.records(self.department.context, f"--from={self.audit.truth.first_leaf()}")
         readable = [row for row in rows if row.get("record")]
-        own = [row for row in readable if row["kind"] != "catalogue_published" and not GOVERNANCE.match(row["kind"])]
+        own = [row for row in readable if not COMMON.match(row["kind"])]
 
         self._compare(
             "readable records",
