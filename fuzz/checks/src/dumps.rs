@@ -92,7 +92,7 @@ impl Target for Dumps {
             (0x28, 8, 5),
             (0x29, 12, 4),
             (0x2a, 12, 4),
-            (0x2b, 0, 2),
+            (0x2b, 0, 10),
         ];
         let later = later
             .map(|(prefix, key, value)| seed(1, &[vec![prefix], vec![0; key]].concat(), &vec![0; value]));

@@ -1,5 +1,7 @@
 """Three years after the stories, the bureaus delete their reports."""
 
+from functools import partial
+
 from consortium import DAY_S, SUPERVISOR
 from harness import PATIENCE_S, wait_until
 from stage import SIDES, Stage
@@ -61,7 +63,7 @@ class Floor:
 
         self.ledger.skip_days(2)
         for bureau in self.ledger.bureaus:
-            wait_until(f"{bureau} deletes the reports", lambda it=bureau: self._has_deleted(it), 5 * PATIENCE_S)
+            wait_until(f"{bureau} deletes the reports", partial(self._has_deleted, bureau), 5 * PATIENCE_S)
         self._read_expired_reports(code=PRUNED)
 
     def _has_deleted(self, bureau: str) -> bool:
@@ -79,5 +81,9 @@ class Floor:
         """Removes them from the truth."""
         truth = self.stage.truth
         truth.exchanges = [exchange for exchange in truth.exchanges if exchange.reports[0] not in self.expired]
-        for holder in (truth, *self.stage.departments):
-            holder.actions = [action for action in holder.actions if action not in self.expired]
+        truth.actions = self._unexpired(truth.actions)
+        for department in self.stage.departments:
+            department.actions = self._unexpired(department.actions)
+
+    def _unexpired(self, actions: list[Action]) -> list[Action]:
+        return [action for action in actions if action not in self.expired]
