@@ -238,9 +238,7 @@ impl AcceptLoop {
 
     async fn connect(self: Arc<Self>, stream: TcpStream, remote_address: SocketAddr, handshake: Handshake) {
         let limit = self.open.options().handshake_timeout;
-        let result = timeout(limit, self.shake_hands(stream, remote_address)).await;
-        // Release the slot now, so that a refused client that reads slowly does not block other handshakes.
-        drop(handshake);
+        let result = timeout(limit, self.shake_hands(stream, remote_address, handshake)).await;
 
         let Failed { error, stream } = match result {
             // Sending fails only if the port is closing, and the connection is then dropped with it.
@@ -272,7 +270,13 @@ impl AcceptLoop {
         is_due
     }
 
-    async fn shake_hands(&self, stream: TcpStream, remote_address: SocketAddr) -> Result<Connection, Failed> {
+    /// Releases the slot `handshake`, so that a refused client that reads slowly does not block other handshakes.
+    async fn shake_hands(
+        &self,
+        stream: TcpStream,
+        remote_address: SocketAddr,
+        handshake: Handshake,
+    ) -> Result<Connection, Failed> {
         let mut start = [0; 4];
         match stream.peek(&mut start).await {
             Ok(0) | Err(_) => return Err(HandshakeError::Probe.into()),
@@ -288,6 +292,9 @@ impl AcceptLoop {
             Ok(stream) => stream,
             Err((error, stream)) => return Err(Failed { error: error.into(), stream: Some(stream) }),
         };
+
+        // A client that is told of a cap must find the slot free.
+        drop(handshake);
 
         let (_, session) = stream.get_ref();
         let (identity, guard) = match session.peer_certificates() {
