@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use muniment_client::Client;
-use muniment_core::{BureauNumber, UnixMillis};
+use muniment_core::{ActsFor, BureauNumber, LedgerId, UnixMillis};
 use muniment_findings::Waiting;
 use muniment_findings_cache::{Need, WithStore};
 use muniment_io::{console, now};
@@ -33,11 +33,8 @@ pub(super) struct Polling<'a> {
 
 impl Polling<'_> {
     pub(super) async fn directly(&self, cache: &Path) -> anyhow::Result<Infallible> {
-        // Another ledger's or bureau's cursor would hide findings.
-        let head = format!("muniment/v1/findings cursor {} {} ", self.client.trust().ledger_id, self.bureau);
-        let stored = std::fs::read_to_string(cache)
-            .ok()
-            .and_then(|text| text.strip_prefix(&head)?.strip_suffix('\n')?.parse().ok());
+        let head = cursor_head(self.client.trust().ledger_id, self.bureau, self.client.acts_for());
+        let stored = std::fs::read_to_string(cache).ok().and_then(|text| read_cursor(&text, &head));
 
         let ledger = stale::reported(self.client, false);
         let mut cursor = UnixMillis(stored.unwrap_or(0));
@@ -123,5 +120,35 @@ impl Polling<'_> {
 
     fn name(&self) -> String {
         Bureaus::of_trust(&self.client.current_trust()).name(self.bureau)
+    }
+}
+
+/// What precedes the cursor in its file. Another ledger's, bureau's or scope's cursor would hide findings.
+fn cursor_head(ledger: LedgerId, bureau: BureauNumber, scope: Option<&ActsFor>) -> String {
+    let scope = scope.map(|scope| format!("for {} ", scope.encode())).unwrap_or_default();
+    format!("muniment/v1/findings cursor {ledger} {bureau} {scope}")
+}
+
+fn read_cursor(text: &str, head: &str) -> Option<u64> {
+    text.strip_prefix(head)?.strip_suffix('\n')?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cursor_counts_only_for_the_scope_that_wrote_it() {
+        let scopes = [&[][..], &["org:health"], &["org:health", "org:police"], &["org:police"]];
+        let heads = scopes.map(|names| {
+            let scope = (!names.is_empty()).then(|| ActsFor::new(names.iter().copied()).unwrap());
+            cursor_head(LedgerId([1; 32]), BureauNumber(1), scope.as_ref())
+        });
+
+        for (writer, written) in heads.iter().enumerate() {
+            for (reader, head) in heads.iter().enumerate() {
+                assert_eq!(read_cursor(&format!("{written}7\n"), head), (reader == writer).then_some(7));
+            }
+        }
     }
 }
