@@ -44,11 +44,18 @@ pub(crate) fn client(connection: &Connection) -> anyhow::Result<(Client, PathBuf
     let mut options = context.options(&file, &name)?;
     set_deadline(connection, &mut options);
 
+    let client = context.client(&file, &options)?;
+
     let import_key = match &context.import_key {
         Some(key) => resolve(&file, key),
-        None => options.identity.key.with_file_name("import.key"),
+        None => options.identity.key.with_file_name(import_key_name(&client)),
     };
-    Ok((context.client(&file, &options)?, import_key))
+    Ok((client, import_key))
+}
+
+/// A department has a key of its own, because a key's holder can test guesses about the records that it wrote.
+fn import_key_name(client: &Client) -> String {
+    client.department_name().map_or_else(|| "import.key".to_owned(), |name| format!("{name}.import.key"))
 }
 
 /// An outside bureau has no member that would alert it, and its renewal needs a majority's approval.

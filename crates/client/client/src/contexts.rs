@@ -39,7 +39,7 @@ pub struct Context {
     /// Where `muniment finding watch` keeps findings and totals for other commands.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub store: Option<PathBuf>,
-    /// The bureau's import key. Default: `import.key` beside the certificate's key.
+    /// The bureau's import key. Default: `import.key`, or a department's `NAME.import.key`, beside `key`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub import_key: Option<PathBuf>,
     /// The bound key that signs writes for other bureaus' members.

@@ -67,7 +67,7 @@ pub(crate) struct SetArguments {
     #[arg(long, conflicts_with = "store")]
     no_store: bool,
     /// The bureau's 32-byte import key. The first import creates it if it is missing; back it up. Default:
-    /// import.key in the directory of --key.
+    /// import.key in the directory of --key, or NAME.import.key for a department's certificate.
     #[arg(long, value_name = "FILE")]
     import_key: Option<PathBuf>,
     /// Key created by `muniment key bind`, for writing through other bureaus' members.

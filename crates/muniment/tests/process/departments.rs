@@ -52,17 +52,17 @@ impl Departments {
         self.run("bozhou-admin", &format!("proposal approve {}", proposal["leaf"])).expect_code(0);
     }
 
-    /// Gives Hefei a scoped certificate and a context, both called `name`. Its files are in a directory of that
-    /// name. Issuing it again changes its scope, and keeps its state and its import key.
+    /// Gives Hefei a scoped certificate and a context, both called `name`. All such files are in `clients`, as
+    /// after `setup issue`. Issuing it again changes its scope, and keeps its state and its import key.
     pub(crate) fn issue(&self, name: &str, role: &str, scope: &[&str]) {
-        let dir = self.ledger.dir.join(name);
+        let dir = self.ledger.dir.join("clients");
         fs::create_dir_all(&dir).unwrap();
 
         let scope = ActsFor::new(scope.iter().copied()).unwrap().encode();
         let uri = format!("spiffe://hefei.dev.anhui.example/{role}/{name}/{URI_SEGMENT}/{scope}");
         let arguments = format!(
             "req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN={name} \
-             -CA ../hefei/ca.pem -CAkey ../hefei/ca.key -keyout client.key -out client.pem \
+             -CA ../hefei/ca.pem -CAkey ../hefei/ca.key -keyout {name}.key -out {name}.pem \
              -addext subjectAltName=URI:{uri} -addext extendedKeyUsage=clientAuth -addext keyUsage=digitalSignature"
         );
         ended(Command::new("openssl").args(arguments.split_whitespace()).current_dir(&dir)).expect_code(0);
@@ -70,9 +70,9 @@ impl Departments {
         let file = self.ledger.config();
         let mut contexts = Contexts::read(&file).unwrap();
         let context = Context {
-            certificate: dir.join("client.pem"),
-            key: dir.join("client.key"),
-            state: Some(dir.join("state")),
+            certificate: dir.join(format!("{name}.pem")),
+            key: dir.join(format!("{name}.key")),
+            state: Some(dir.join(format!("{name}-state"))),
             import_key: None,
             ..contexts.contexts["hefei"].clone()
         };

@@ -292,6 +292,8 @@ fn a_successor_keeps_the_record_keys_and_the_ca_if_it_survives() {
     };
     new("old", "").expect_code(0);
     fs::write(bureaus.at("old/import.key"), [7; 32]).unwrap();
+    fs::create_dir_all(bureaus.at("old/clients")).unwrap();
+    fs::write(bureaus.at("old/clients/health.import.key"), [8; 32]).unwrap();
     bureaus.run("wuhu", "munimentd setup revoke old old/client.pem").expect_code(0);
     // As an editor on Windows saves it.
     replace(
@@ -315,6 +317,7 @@ fn a_successor_keeps_the_record_keys_and_the_ca_if_it_survives() {
     fs::remove_file(bureaus.at("old/ca.key")).unwrap();
     assert!(new("other", "--from old").expect_code(0).stdout.contains("created a new CA"));
     assert_eq!(kept("other"), [true, true, false, false]);
+    assert!(is_kept("other", "clients/health.import.key"));
     assert!(count("other").contains("revoked certificates: 0"));
 
     assert!(new("typo", "--from odl").expect_code(1).stderr.contains("odl has no ca.key"));

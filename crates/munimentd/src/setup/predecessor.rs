@@ -10,7 +10,8 @@ use muniment_peer::tls::certificates;
 use super::authority::Authority;
 use super::deploy::{STAMPS_CA, bridge, console, plan};
 use super::{
-    CONFIG, DAYS, TAG_KEYS, authority_name, own_founder, read_small, restic, revoke, settings, write,
+    CONFIG, DAYS, TAG_KEYS, authority_name, files_in, own_founder, read_small, restic, revoke, settings,
+    write,
 };
 use crate::founding::BureauArguments;
 
@@ -105,6 +106,10 @@ impl Predecessor {
                 ));
             }
         }
+        for name in self.departments_import_keys()? {
+            self.copy(Path::new(&name), draft)?;
+            lines.push(format!("kept {name}"));
+        }
         if self.copy(Path::new(TAG_KEYS), draft)? {
             lines.push(format!("kept {TAG_KEYS}/"));
         }
@@ -141,6 +146,12 @@ impl Predecessor {
             (!lost.is_empty()).then(|| format!("after `setup finish`, set again what {old} has: {lost}")),
         );
         Ok(lines.iter().flat_map(|line| ["\n", line]).collect())
+    }
+
+    fn departments_import_keys(&self) -> anyhow::Result<Vec<String>> {
+        let files = files_in(&self.dir.join("clients"))?;
+        let keys = files.iter().filter(|name| name.ends_with(".import.key"));
+        Ok(keys.map(|name| format!("clients/{name}")).collect())
     }
 
     /// The settings of the old configuration that the new one will lack.

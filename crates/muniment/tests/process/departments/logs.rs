@@ -135,6 +135,28 @@ fn departments_write_each_row_of_a_shared_log_once() {
 }
 
 #[test]
+fn a_department_shares_no_import_key_with_the_certificates_beside_its_own() {
+    let city = Departments::with_grants();
+    let bureaus_key = [7; 32];
+    fs::write(city.ledger.dir.join("clients/import.key"), bureaus_key).unwrap();
+
+    let key_of = |context: &str, provider: &str| {
+        city.write(context, &log(&[provider], None));
+        let imported = city.import(context, context, "");
+        expect_rows(&imported, [1, 0, 0, 0]);
+
+        let file = format!("clients/{context}.import.key");
+        assert!(imported.stderr.contains(&format!("{file}: back it up")), "{}", imported.stderr);
+        fs::read(city.ledger.dir.join(file)).unwrap()
+    };
+    let healths_key = key_of("health", HEALTH);
+    let polices_key = key_of("police", POLICE);
+
+    assert_ne!(healths_key, polices_key);
+    assert!(healths_key != bureaus_key && polices_key != bureaus_key);
+}
+
+#[test]
 fn a_department_continues_the_log_that_its_bureau_began() {
     let city = Departments::with_grants();
     let rows = log(&[HEALTH, POLICE, HEALTH], None);
@@ -146,7 +168,8 @@ fn a_department_continues_the_log_that_its_bureau_began() {
     let without_key = city.import("health", "log", "").expect_code(2).stderr;
     assert!(without_key.contains("import key"), "{without_key}");
 
-    fs::copy(city.ledger.dir.join("hefei/import.key"), city.ledger.dir.join("health/import.key")).unwrap();
+    let dir = &city.ledger.dir;
+    fs::copy(dir.join("hefei/import.key"), dir.join("clients/health.import.key")).unwrap();
     expect_rows(&city.import("health", "log", ""), [1, 1, 1, 0]);
     expect_rows(&city.import("hefei", "log", ""), [0, 3, 0, 0]);
 }

@@ -68,6 +68,10 @@ fn a_deployed_bridge_keeps_its_scope_even_if_its_certificate_is_lost() {
     assert_has(&said, "revoked the earlier ones with a wider scope");
     assert_eq!(deployed(), expected);
 
+    let contexts =
+        run(&bureaus, "cat hefei/deploy/generated/etc/muniment-bridge/contexts.toml").expect_code(0);
+    assert_has(&contexts.stdout, "import_key = \"import.key\"");
+
     for cause in
         [format!("faketime '-300 days' {ISSUE} --client bridge"), "rm hefei/clients/bridge.*".to_owned()]
     {

@@ -11,7 +11,7 @@ use crate::setup::{TAG_KEYS, create_secret, files_in, read_small, service_name, 
 
 pub(crate) const DIR: &str = "bridge";
 const CONFIG: &str = "bridge.toml";
-const IMPORT_KEY: &str = "import.key";
+pub(super) const IMPORT_KEY: &str = "import.key";
 
 pub(crate) fn is_in(dir: &Path) -> bool {
     dir.join(DIR).join(CONFIG).exists()

@@ -22,7 +22,9 @@ pub(super) fn files(bureau: &Bureau<'_>, out: &Path) -> anyhow::Result<(Files, S
     let mut files = Files::default();
 
     let context = |job: &str| {
-        bureau.context(job, bureau.client_address(), &format!("/var/lib/muniment-{job}/client"), None)
+        let state = format!("/var/lib/muniment-{job}/client");
+        let import_key = (job == "bridge").then_some(bridge::IMPORT_KEY);
+        bureau.context(job, bureau.client_address(), &state, import_key)
     };
     let with_time_zone = |mut own: Files| {
         plan.time_zone.iter().for_each(|zone| own.add("time-zone.env", format!("TZ={zone}\n")));
