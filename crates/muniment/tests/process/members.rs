@@ -241,10 +241,15 @@ fn a_removed_leader_exits_and_reports_its_removal_at_every_start() {
     let leader = bureaus.leader("hefei");
     let staying: Vec<&str> = FOUR.into_iter().filter(|code| *code != leader).collect();
     let load = Load::start(bureaus.client(staying[0]));
+    let observed_peers = |bureaus: &Bureaus| {
+        bureaus.page(staying[0], "/metrics").matches("muniment_peer_silence_seconds{").count()
+    };
+    assert_eq!(observed_peers(&bureaus), 3);
     bureaus.by_majority(&staying, &block(SETUP, "remove").replace("wuhu", &leader));
     let output = bureaus.wait_exit(&leader);
     assert!(output.contains("MEMBER_REMOVED") && output.contains("was removed from the ledger"), "{output}");
     bureaus.wait_healthy(staying[0], &staying);
+    wait_until("the metrics omit the removed node", || observed_peers(&bureaus) == 2);
     let listed = json(&bureaus.admin(staying[0], "muniment bureau list -o json").expect_code(0));
     for (row, code) in listed.as_array().unwrap().iter().zip(FOUR) {
         let membership = if code == leader { "left" } else { "member" };

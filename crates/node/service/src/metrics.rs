@@ -487,6 +487,9 @@ impl Metrics {
         set(&self.quorum_lost, status.quorum_lost.as_ref().map_or(0, |lost| lost.lasting.as_secs()));
         set(&self.unreached, u64::from(status.unreached.is_some()));
 
+        // Held until the text is encoded, so that no concurrent request finds the family cleared.
+        let registry = self.registry.lock();
+        self.peer_silence.clear();
         for silence in &status.silences {
             let label = NodeLabel { node_id: silence.node.0 };
             set(&self.peer_silence.get_or_create(&label), silence.lasting.as_secs());
@@ -509,7 +512,6 @@ impl Metrics {
         }
 
         let mut text = String::new();
-        let registry = self.registry.lock();
         self.ledger.observe_status(status);
         encode(&mut text, &registry)?;
         Ok(text)
