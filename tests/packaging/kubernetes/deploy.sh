@@ -81,7 +81,9 @@ start_neighbours() {
   {"name": "bureaus", "credentials": [{"accessKey": "bureaus", "secretKey": "secret"}], "actions": ["Admin", "Read", "Write", "List"]},
   {"name": "job", "credentials": [{"accessKey": "job", "secretKey": "secret"}], "actions": [$of_job "List"]}]}
 END
-  "$lab" host "$root/target/seaweedfs/bin/weed" server -dir=storage -ip="$outside" -ip.bind="$outside" -master.telemetry=false \
+  # SeaweedFS makes an administrator of the credentials in its environment, which are the job's.
+  "$lab" host env --unset AWS_ACCESS_KEY_ID --unset AWS_SECRET_ACCESS_KEY \
+    "$root/target/seaweedfs/bin/weed" server -dir=storage -ip="$outside" -ip.bind="$outside" -master.telemetry=false \
     -master.volumeSizeLimitMB=256 -volume.max=40 -s3 -s3.port=8333 -s3.port.iceberg=0 -s3.config=s3.json >weed.log 2>&1 &
   sh "$root/tests/support/evidence/authority.sh" authority
   cp authority/ca.pem tsa.pem
