@@ -63,7 +63,9 @@ load_jobs_image() {
   cp "$root"/deploy/{timestamp,jobs}/*.sh "$root/target/image/context/root/usr/bin/muniment" "$files/usr/local/bin/"
   cp --dereference /bin/sh "$files/bin/"
   for program in curl date mktemp openssl restic rm; do cp --dereference "$(command -v "$program")" "$files/usr/bin/"; done
-  ldd "$files"/bin/* "$files"/usr/bin/* "$programs/muniment" | grep --only-matching '[[:space:]]/[^ ]*' | sort --unique |
+  # The image has muniment's libraries where the loader finds them, whichever compiler they came with.
+  cp --recursive "$root/target/image/context/root/lib" "$files/"
+  ldd "$files"/bin/* "$files"/usr/bin/* | grep --only-matching '[[:space:]]/[^ ]*' | sort --unique |
     xargs cp --dereference --parents --target-directory "$files" /usr/lib/ssl/openssl.cnf
   { printf 'FROM scratch\nCOPY root/ /\n'; grep -e ^USER -e ^ENTRYPOINT "$root/deploy/jobs/Containerfile"; } >jobs/Containerfile
   "${store[@]}" build --quiet --isolation chroot --tag "$tag" jobs
