@@ -100,7 +100,7 @@ impl Context {
         }
     }
 
-    /// A record's view. What it [needs](Self::needs) must have been supplied.
+    /// A record's view. What it needs must have been supplied.
     pub fn view(&self, found: &LedgerRecord) -> View {
         let Some(judge) = Judge::new(self, found) else {
             let mut view = View::unread(found);

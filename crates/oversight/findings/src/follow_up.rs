@@ -26,7 +26,7 @@ pub use self::reply::{Replied, Reply};
 use self::told::Told;
 use crate::finding::Finding;
 
-/// The kinds that [`FollowUp::add`] needs.
+/// The kinds that a [`FollowUp`] needs.
 pub const KINDS: [Kind; 3] = [Kind::CaseOpened, Kind::CaseClosed, Kind::Annotated];
 
 /// The replies and cases that the caller may read.

@@ -22,7 +22,7 @@ pub(crate) use self::history::History;
 pub use self::listing::each_grant;
 use crate::context::Context;
 
-/// The kinds that [`Grants::add`] needs.
+/// The kinds that the state of the grants is built from.
 pub const DECISIONS: [Kind; 7] = [
     Kind::SharingApplied,
     Kind::AuthorisationGranted,

@@ -33,7 +33,7 @@ pub struct Summary {
     pub claimed: Bounds,
     /// By a finding's acceptance, or by an exchange's start.
     pub listed: Bounds,
-    /// The least [age](Finding::age) of the findings.
+    /// The least age of the findings.
     pub oldest: [u64; 3],
 }
 

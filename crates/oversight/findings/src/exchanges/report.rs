@@ -300,7 +300,7 @@ impl Report {
         (self.is_delivery, folded_id(&self.exchange))
     }
 
-    /// Whether both have the same [`Self::id`].
+    /// Whether both have the same ID.
     pub fn has_id_of(&self, other: &Self) -> bool {
         self.is_delivery == other.is_delivery
             && self.exchange.eq_ignore_ascii_case(&other.exchange)

@@ -21,7 +21,7 @@ use crate::view::View;
 pub(super) const REPORTS: [&[Kind]; 2] =
     [&[Kind::AccessExecuted], &[Kind::DataDelivered, Kind::DeliveryAcknowledged]];
 
-/// A kind's position in [`REPORTS`]. `None` if it reports no exchange.
+/// A kind's position in `REPORTS`. `None` if it reports no exchange.
 pub fn sort_of_report(kind: u8) -> Option<usize> {
     let kind = Kind::from_number(kind)?;
     REPORTS.iter().position(|kinds| kinds.contains(&kind))

@@ -79,7 +79,7 @@ impl<'a> Evaluator<'a> {
         Ok(self.split_period(period, kinds, sink, whole).await?.remove(&0).unwrap_or_default())
     }
 
-    /// As [`Self::period`], with the counts of each part.
+    /// Reconciles a period, and counts the findings of each part.
     pub async fn split_period(
         &mut self,
         period: &Range<UnixMillis>,

@@ -32,7 +32,7 @@ const FIELDS: [&str; COLUMNS.len() - STAMP.len()] =
 const MODES: [SharingMode; 4] =
     [SharingMode::Interface, SharingMode::File, SharingMode::Database, SharingMode::Verification];
 
-/// An entry's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp).
+/// An entry's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp()).
 #[must_use]
 pub fn listed(sharing: &Sharing<'_>, entry: &CataloguePublished, state: EntryState) -> Vec<String> {
     let item = |Item { code, name, .. }: &Item| {

@@ -67,7 +67,7 @@ const NO_END: &str = "open";
 /// Spreadsheets round a number from here on when they save it as CSV.
 const ROUNDED_FROM: u64 = 100_000_000_000;
 
-/// A grant's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp). Times are exact and in UTC, which
+/// A grant's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp()). Times are exact and in UTC, which
 /// spreadsheets leave alone.
 #[must_use]
 pub fn listed(leaf: LeafIndex, state: GrantState, terms: &AuthorisationGranted) -> Vec<String> {
