@@ -10,10 +10,26 @@ use crate::tools::{self, LONG_PACKAGES, QUICK_TARGETS};
 
 /// Compiles the programs and the tests.
 pub(crate) fn build(root: &Path) -> Outcome {
-    let built = part::succeed(tools::cargo(&["build"]).args(QUICK_TARGETS));
-    let checked = built.and_then(|()| tools::PROGRAMS.iter().try_for_each(|name| check_inputs(root, name)));
+    let run = || {
+        part::succeed(tools::cargo(&["build"]).args(QUICK_TARGETS))?;
+        check_compiled_once()?;
+        tools::PROGRAMS.iter().try_for_each(|name| check_inputs(root, name))
+    };
 
-    checked.map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
+    run().map_or_else(|error| Outcome::broken(&error), |()| Outcome::PASSED)
+}
+
+/// Fails if the demo's programs are not those that were just built with the tests.
+fn check_compiled_once() -> Result<(), String> {
+    let messages = part::output(tools::build_of_programs().arg("--message-format=json"))?;
+
+    if messages.contains(r#""fresh":false"#) {
+        return Err("the crates above compile twice, because a test sets a feature that the demo does not: \
+            set it in the workspace's Cargo.toml, or in `build_of_programs`"
+            .to_owned());
+    }
+
+    Ok(())
 }
 
 /// Fails if a commit to a page would rebuild a program. Cargo lists a program's inputs beside it.

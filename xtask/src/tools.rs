@@ -203,8 +203,14 @@ pub(crate) fn built() -> Result<PathBuf, String> {
 
 /// Builds the node and the command line, and returns their directory.
 pub(crate) fn programs() -> Result<PathBuf, String> {
-    part::succeed(&mut cargo(&["build", "--package", "munimentd", "--package", "muniment"]))?;
+    part::succeed(&mut build_of_programs())?;
     built()
+}
+
+/// It sets the features that the console's tests set, so that the demo and the tests share what they compiled.
+pub(crate) fn build_of_programs() -> Command {
+    let features = "--features=muniment-findings/typescript,muniment-sharing/typescript";
+    cargo(&["build", "--package=munimentd", "--package=muniment", features])
 }
 
 /// Builds the programs with all tests and examples, and returns their directory.
