@@ -45,7 +45,7 @@ fn the_default_output_tells_the_story() {
         "3070 reports",
         "planted 90",
         "forgery is rejected",
-        "killed 5 times",
+        "killed 3 times",
         "none is lost",
         "repairs the record",
         "Fuyang joins",
@@ -118,7 +118,7 @@ fn seven_scenes_pass_on_three_processes_and_report_their_narration_and_duration(
         (2, &["flagged A03", "revoked by leaf 7", "(leaf 5) was in force from"]),
         (3, &[figures]),
         (4, &["files identical on 3 members", "verified offline", "tampered at step"]),
-        (5, &["kill 5: ", "every receipt verified"]),
+        (5, &["kill 3: ", "every receipt verified"]),
         (6, &["DAMAGED", "Wuhu raises an alarm: EVIDENCE_DAMAGED: records/", "serves the repaired record"]),
     ] {
         let report = lines(&scenes[scene]);

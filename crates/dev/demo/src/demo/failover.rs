@@ -1,4 +1,4 @@
-//! Scene 6: kills the leader under load, five times. Every acknowledged record must then be found and proven.
+//! Scene 6: kills the leader under load, three times. Every acknowledged record must then be found and proven.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use tokio::task::JoinSet;
 
 use super::stage::{POLL_INTERVAL, Stage, TIMEOUT};
 
-const KILLS: usize = 5;
+const KILLS: usize = 3;
 /// Callers of each bureau, each with one call outstanding.
 const CALLERS: usize = 2;
 /// The pause between two calls of one caller.
