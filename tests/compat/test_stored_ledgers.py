@@ -4,6 +4,7 @@ The default test command runs this module, so it may need nothing but the two pr
 """
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 
 import breaks
 
@@ -12,6 +13,8 @@ import interface
 from cluster import BUREAUS, directory, event, run
 
 PROGRAMS = directory("MUNIMENT_PROGRAMS")
+# A command spends most of its time waiting for members.
+CONCURRENT_QUESTIONS = 3
 EFFECTIVENESS = "wuhu report effectiveness --before 2024-01..2025-01 --after 2025-01..2026-01"
 # Wrong answers that release 0.5.0 corrected, with all that changed in them. Later changes belong in `breaks.toml`.
 CORRECTED = {
@@ -71,9 +74,13 @@ class Stored:
             self.assertEqual(fixture.history(self.cluster, bureau), self.answers["history"], bureau)
 
     def check_answers(self):
+        with ThreadPoolExecutor(CONCURRENT_QUESTIONS) as threads:
+            questions = self.answers["values"]
+            asked = {question: threads.submit(fixture.answer, self.cluster, question) for question in questions}
+
         differences = []
-        for question, released in self.answers["values"].items():
-            found = list(interface.differences(released, fixture.answer(self.cluster, question)))
+        for question, released in questions.items():
+            found = list(interface.differences(released, asked[question].result()))
             corrected = CORRECTED.get((self.release.name, question), [])
             self.assertEqual(set(corrected) - set(found), set(), question)
             differences += [f"{question}: {difference}" for difference in found if difference not in corrected]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use muniment_core::Suite;
 use muniment_core::reader::Reader;
@@ -25,6 +26,8 @@ struct OpenFile {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
     rows: Mutex<Arc<Rows>>,
+    /// The size of `rows`, which every read of a node's status asks for.
+    bytes: AtomicU64,
 }
 
 struct Snapshot(Arc<Machine>, Arc<Rows>);
@@ -41,7 +44,8 @@ impl Engine for SortedFile {
             }
         };
         let (machine, disk) = (Arc::clone(&self.0), Arc::clone(disk));
-        Ok(Box::new(OpenFile { machine, disk, dir: dir.to_owned(), rows: Mutex::new(rows.into()) }))
+        let bytes = AtomicU64::new(size(&rows));
+        Ok(Box::new(OpenFile { machine, disk, dir: dir.to_owned(), rows: Mutex::new(rows.into()), bytes }))
     }
 
     fn read_threads(&self) -> usize {
@@ -60,6 +64,10 @@ fn decode(bytes: &[u8]) -> Option<Rows> {
     Some(rows)
 }
 
+fn size(rows: &Rows) -> u64 {
+    rows.iter().map(|(key, value)| (key.len() + value.len()) as u64).sum()
+}
+
 impl Table for OpenFile {
     fn ingest(&self, added: &mut dyn Iterator<Item = (Vec<u8>, Vec<u8>)>) -> io::Result<()> {
         let (mut rows, mut bytes) = (Rows::clone(&self.rows.lock()), Vec::new());
@@ -75,6 +83,7 @@ impl Table for OpenFile {
         file.sync_data()?;
         self.disk.rename(&temporary, &self.dir.join("rows"))?;
         self.disk.sync_dir(&self.dir)?;
+        self.bytes.store(size(&rows), Ordering::Relaxed);
         *self.rows.lock() = rows.into();
         Ok(())
     }
@@ -84,7 +93,7 @@ impl Table for OpenFile {
     }
 
     fn disk_bytes(&self) -> u64 {
-        self.rows.lock().iter().map(|(key, value)| (key.len() + value.len()) as u64).sum()
+        self.bytes.load(Ordering::Relaxed)
     }
 }
 
