@@ -36,8 +36,8 @@ jobs:
           - name: quick
             task: test
             save-rust-cache: true
-          - name: clients, compat, kills
-            task: test clients compat overlay kills
+          - name: clients, compat, rust-medium
+            task: test clients compat overlay rust-medium
             go-cache: |
               clients/go/**/go.sum
               examples/go/go.sum

@@ -146,7 +146,7 @@ mod tests {
         let release = expand(&["release"]).unwrap();
         let others: Vec<&Part> = PARTS.iter().filter(|part| !contains(&release, part)).collect();
 
-        assert_eq!(names(&others), ["tools", "compilers", "kills"]);
+        assert_eq!(names(&others), ["tools", "compilers", "rust-medium"]);
     }
 
     #[test]

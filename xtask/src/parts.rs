@@ -81,7 +81,8 @@ pub(crate) const PARTS: &[Part] = &[
     part("rust-cluster", rust::cluster, "real nodes, clusters in one process, and the simulation")
         .local(&[NEXTEST]),
     part("rust-alone", rust::alone, "real nodes that need the machine to themselves").local(&[NEXTEST]),
-    part("kills", rust::kills, "one test of `rust-alone`: killed members lose nothing").local(&[NEXTEST]),
+    part("rust-medium", rust::medium, "the tests of the group `cluster` that every commit must pass")
+        .local(&[NEXTEST]),
     part("rust-cli", rust::cli, "the command line against real members")
         .local(&[NEXTEST, "SeaweedFS"])
         .system(&["restic", "faketime", "LibreOffice"]),

@@ -82,9 +82,9 @@ pub(crate) fn alone(root: &Path) -> Outcome {
     Nextest::long("cluster").filter("group(alone)").run(root)
 }
 
-/// The kill test, with the programs of the quick tests.
-pub(crate) fn kills(root: &Path) -> Outcome {
-    Nextest::new("cluster", QUICK_TARGETS).filter("test(/^kills::/)").run(root)
+/// The slower tests that every commit must pass, with the programs of the quick tests.
+pub(crate) fn medium(root: &Path) -> Outcome {
+    Nextest::new("medium", QUICK_TARGETS).variable("FEW_SEEDS", "1").run(root)
 }
 
 /// The process tests of the command line.
