@@ -490,6 +490,19 @@ async fn a_leader_with_a_full_disk_refuses_writes_and_keeps_running() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_first_status_that_reports_a_full_disk_lists_its_alarm() {
+    let three = ThreeNodes::running().await;
+
+    for (id, node) in &three.nodes {
+        three.disks[id].available.store(RESERVE - 1, Ordering::SeqCst);
+        let status = node.status();
+
+        assert!(status.full.is_some(), "member {id}");
+        assert!(status.has_alarm(AlarmCode::StorageFull), "member {id}: {:?}", status.alarms);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_full_leader_transfers_leadership_to_the_running_member_with_the_most_space() {
     let three = ThreeNodes::running().await;
     three.disks[&3].available.store(10 * RESERVE, Ordering::SeqCst);

@@ -424,8 +424,11 @@ impl<R: Environment> Handle<R> {
         let vote = core.tail.vote().filter(|_| metrics.state != ServerState::Leader);
         let voted_term = vote.map_or(0, |vote| vote.leader_id.term);
 
-        let (alarms, alarms_raised) = core.lifecycle.alarms();
+        // Measuring the disk can raise an alarm, so the alarms are read afterwards.
         let disk_available_bytes = core.space.available_bytes();
+        let full = core.space.full().or_else(|| flow_control::peer_disks_full(core));
+        let is_stalled = core.space.is_stalled();
+        let (alarms, alarms_raised) = core.lifecycle.alarms();
 
         // A leader cut off from a majority learns of no successor, and may have been replaced long ago.
         let lease = 2 * core.timings.election_max;
@@ -489,8 +492,8 @@ impl<R: Environment> Handle<R> {
             healthy_voters: quorum::healthy_voters(core, others),
             dispensable: quorum::known_dispensable(core, others),
             silent: peers.iter().copied().filter(|peer| !others.contains_key(peer)).collect(),
-            full: core.space.full().or_else(|| flow_control::peer_disks_full(core)),
-            is_stalled: core.space.is_stalled(),
+            full,
+            is_stalled,
             disk_available_bytes,
             alarms,
             alarms_raised,

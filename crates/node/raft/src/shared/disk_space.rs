@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use muniment_storage::disk::Disk;
+use parking_lot::Mutex;
 
 use crate::alarm::AlarmCode;
 use crate::apply::published::Published;
@@ -20,7 +20,7 @@ pub(crate) struct DiskSpace {
     published: Published,
     lifecycle: Lifecycle,
     /// Whether the disk was below the reserve at the last check.
-    was_full: AtomicBool,
+    was_full: Mutex<bool>,
     pub(crate) allowances: Allowances,
 }
 
@@ -80,7 +80,9 @@ impl DiskSpace {
         let reserve = self.reserve_bytes();
         let is_full = available < reserve;
 
-        if is_full && !self.was_full.swap(is_full, Ordering::Relaxed) {
+        // Held while the alarm is raised, so that no other thread reports a full disk before it is listed.
+        let mut was_full = self.was_full.lock();
+        if is_full && !*was_full {
             self.lifecycle.alarm(
                 AlarmCode::StorageFull,
                 format!(
@@ -88,9 +90,8 @@ impl DiskSpace {
                  votes and reads continue until the disk is full"
                 ),
             );
-        } else if !is_full {
-            self.was_full.store(false, Ordering::Relaxed);
         }
+        *was_full = is_full;
 
         available
     }
