@@ -579,7 +579,7 @@ fn zone_of(value: &Value<'_>) -> Located<Zone> {
     let parts = parts.filter(|(_, minutes)| *minutes < 60);
     let offset = parts.and_then(|(hours, minutes)| FixedOffset::east_opt(sign * (hours * 60 + minutes) * 60));
 
-    let zone = offset.map(Zone::Offset).or_else(|| text.parse().ok().map(Zone::Named));
+    let zone = offset.map(Zone::Offset).or_else(|| Zone::named(text));
     let expected = "an offset from UTC such as \"+08:00\", or a zone such as \"Europe/Tallinn\" where clocks are changed for summer";
     zone.ok_or_else(|| wrong_type("offset", value, expected))
 }

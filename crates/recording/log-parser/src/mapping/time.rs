@@ -1,6 +1,7 @@
 //! Parses the times in logs: numbers with a unit, and formatted text.
 
 mod bounds;
+mod zone;
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -8,13 +9,13 @@ use std::sync::LazyLock;
 use chrono::format::{Fixed, Item, Numeric, Parsed, StrftimeItems, parse};
 use chrono::{
     DateTime, Datelike as _, Days, FixedOffset, MappedLocalTime, Months, NaiveDate, NaiveDateTime, NaiveTime,
-    Offset as _, TimeDelta, TimeZone as _, Timelike as _, Utc,
+    TimeDelta, Timelike as _, Utc,
 };
-use chrono_tz::Tz;
 use muniment_core::UnixMillis;
 use muniment_core::v1::Time;
 use serde_json::Value;
 
+pub(super) use self::zone::Zone;
 use crate::error::RowFault;
 use crate::event::is_rounded;
 use crate::fields::scalar_text;
@@ -54,31 +55,6 @@ pub(super) enum Precision {
     Minute,
     Day,
     Month,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Zone {
-    Offset(FixedOffset),
-    /// A zone of the IANA database, with its daylight saving changes.
-    Named(Tz),
-}
-
-impl Zone {
-    /// Resolves a local time to one instant, two, or none.
-    fn local(self, time: NaiveDateTime) -> MappedLocalTime<DateTime<FixedOffset>> {
-        match self {
-            Self::Offset(offset) => offset.from_local_datetime(&time),
-            Self::Named(zone) => zone.from_local_datetime(&time).map(|time| time.fixed_offset()),
-        }
-    }
-
-    /// Converts an instant to local time.
-    fn at(self, time: DateTime<Utc>) -> DateTime<FixedOffset> {
-        match self {
-            Self::Offset(offset) => time.with_timezone(&offset),
-            Self::Named(zone) => time.with_timezone(&zone).fixed_offset(),
-        }
-    }
 }
 
 struct ParsedTime {
@@ -152,7 +128,7 @@ impl TimeRule {
         }
 
         let is_day_or_month = matches!(self.precision, Some(Precision::Day | Precision::Month));
-        match (Self { zone: Some(Zone::Named(Tz::UTC)), ..self.clone() }).parse_text(&written) {
+        match (Self { zone: Some(Zone::utc()), ..self.clone() }).parse_text(&written) {
             Ok(ParsedTime { precision: Precision::Day, .. }) if has(is_time_of_day) && !is_day_or_month => {
                 Some("a pattern with the hour (%H, or %I and %p) and the minute (%M)")
             }
@@ -193,7 +169,8 @@ impl TimeRule {
         };
 
         let precision = self.precision.unwrap_or(precision);
-        let zone = self.zone.unwrap_or(Zone::Offset(Utc.fix()));
+        let utc = Zone::utc();
+        let zone = self.zone.as_ref().unwrap_or(&utc);
         let expected = match number {
             Some(_) => "a time from 1970 to the year 9999; check `unit` in the mapping",
             None => "a time from 1970 to the year 9999; correct it, or check `pattern` in the mapping",
@@ -269,7 +246,8 @@ impl TimeRule {
             .ok_or(RowFault::NoTime)?;
 
         let is_day = matches!(precision, Precision::Day | Precision::Month);
-        match self.zone.ok_or(RowFault::NoZone)?.local(time) {
+        let zone = self.zone.as_ref().ok_or(RowFault::NoZone)?;
+        match zone.local(time) {
             MappedLocalTime::Single(time) => Ok(ParsedTime { time, precision, or_later: TimeDelta::zero() }),
             MappedLocalTime::Ambiguous(time, later) => {
                 let or_later = if is_day { TimeDelta::zero() } else { later - time };
@@ -277,7 +255,7 @@ impl TimeRule {
             }
             // In some zones, the first day of daylight saving time begins at 01:00.
             MappedLocalTime::None if is_day => {
-                let noon = self.zone.and_then(|zone| zone.local(time + TimeDelta::hours(12)).earliest());
+                let noon = zone.local(time + TimeDelta::hours(12)).earliest();
                 Ok(ParsedTime { time: noon.ok_or(RowFault::NoTime)?, precision, or_later: TimeDelta::zero() })
             }
             MappedLocalTime::None => Err(RowFault::SkippedTime),
@@ -300,8 +278,12 @@ fn check_plausible(time: DateTime<FixedOffset>, now: UnixMillis) -> Result<(), R
 
 impl Precision {
     /// Returns the bounds of the second, minute, day or month that contains an instant in a zone.
-    fn span(self, time: DateTime<Utc>, zone: Zone) -> Option<(DateTime<FixedOffset>, DateTime<FixedOffset>)> {
-        let time = zone.at(time);
+    fn span(
+        self,
+        time: DateTime<Utc>,
+        zone: &Zone,
+    ) -> Option<(DateTime<FixedOffset>, DateTime<FixedOffset>)> {
+        let time = zone.at(time)?;
         let local = time.naive_local();
         let midnight = local.date().and_time(NaiveTime::MIN);
 

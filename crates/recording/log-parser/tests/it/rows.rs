@@ -477,6 +477,8 @@ fn times_are_read_from_numbers_and_text() {
         (r#""2026-06-16 04:30:00""#, r#", offset = "Europe/Tallinn""#, at, 0),
         (r#""2026-01-15 12:00""#, r#", offset = "Europe/Tallinn""#, 1_768_471_200_000, minute),
         (r#""2026-03-29""#, r#", offset = "Europe/Tallinn""#, 1_774_735_200_000, 23 * 60 * minute),
+        // Vancouver has not put its clocks back since March 2026.
+        (r#""2026-12-01 12:00:00""#, r#", offset = "America/Vancouver""#, 1_796_151_600_000, 0),
         // In Cairo this day began at one o'clock.
         (r#""2026-04-24""#, r#", offset = "Africa/Cairo""#, 1_776_981_600_000, 23 * 60 * minute),
         (
