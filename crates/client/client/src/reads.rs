@@ -257,9 +257,27 @@ impl Client {
     /// # Errors
     /// [`Error`].
     pub async fn statistics(&self, freshness: Freshness) -> Result<v1::GetStatisticsResponse, Error> {
+        self.statistics_for(Purpose::Read, freshness).await
+    }
+
+    /// The ledger's size, to ask for a [checkpoint](Self::checkpoint) that covers it. Like that checkpoint, it may come
+    /// from any member: a false size gives an older checkpoint or none, but never a false one.
+    ///
+    /// # Errors
+    /// [`Error`].
+    pub async fn size_to_prove(&self, freshness: Freshness) -> Result<TreeSize, Error> {
+        let statistics = self.statistics_for(Purpose::Proven, freshness).await?;
+        Ok(TreeSize(statistics.header.map_or(0, |header| header.tree_size)))
+    }
+
+    async fn statistics_for(
+        &self,
+        purpose: Purpose,
+        freshness: Freshness,
+    ) -> Result<v1::GetStatisticsResponse, Error> {
         const CALL: &str = "GetStatistics";
         let request = v1::GetStatisticsRequest { stale_ok: freshness.into() };
-        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+        let reply = self.call(CALL, purpose, request, |mut ledger, request| async move {
             ledger.get_statistics(request).await
         });
         let Reply { response, member } = reply.await?;

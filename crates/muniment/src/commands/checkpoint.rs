@@ -84,7 +84,7 @@ async fn save(client: &Client, arguments: &SaveArguments) -> anyhow::Result<Exit
     let mut size = None;
     // Without a majority, the last records may never be cosigned.
     if !stale::is_allowed() {
-        size = client.statistics(stale::freshness()).await?.header.map(|header| TreeSize(header.tree_size));
+        size = Some(client.size_to_prove(stale::freshness()).await?);
     }
 
     let mut checkpoint = match client.checkpoint(size).await {

@@ -34,11 +34,17 @@ fn no_other_bureau_decides_while_the_own_member_is_down() {
     }
 
     // What has a proof still comes from the others.
-    for command in
-        ["muniment receipt get 0 --out receipt", "muniment checkpoint show", "muniment record list"]
-    {
+    for command in [
+        "muniment receipt get 0 --out receipt",
+        "muniment checkpoint show",
+        "muniment checkpoint save checkpoint",
+        "muniment record list",
+    ] {
         bureaus.admin("hefei", command).expect_code(0);
     }
+
+    let audit = json(&bureaus.admin("hefei", "muniment audit run -o json"));
+    assert_eq!(audit["leaves"], 2, "{audit}");
 }
 
 #[test]

@@ -67,8 +67,8 @@ impl Source<'_> {
         state: Option<&StateFile>,
     ) -> Result<(Auditor<'a>, TreeSize)> {
         let Self { client, freshness } = self;
-        let size = client.statistics(freshness).await?.header.map_or(0, |header| header.tree_size);
-        let least = (size > 0 && freshness == Freshness::Linearizable).then_some(TreeSize(size));
+        let size = client.size_to_prove(freshness).await?;
+        let least = (size.0 > 0 && freshness == Freshness::Linearizable).then_some(size);
         let checkpoint = Box::pin(client.checkpoint(least)).await?;
         let size = checkpoint.body.size;
 
