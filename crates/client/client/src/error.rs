@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use muniment_core::{LeafIndex, Reason, RecordError, RequestId, UnixMillis};
+use muniment_io::tls::OUT_OF_DATE;
 use muniment_proto::error_report::ErrorReport;
 use muniment_proto::{FieldError, metadata};
 use thiserror::Error;
@@ -160,6 +161,9 @@ impl Error {
         match self {
             Self::Options(_) => "correct the options",
             Self::Random(_) => "check the system's random number source",
+            Self::Unreachable { last, .. } if last.contains(OUT_OF_DATE) => {
+                "check this machine's clock; if it is right, that member's operator must renew the certificate"
+            }
             Self::Unreachable { .. } => "check the endpoints and that the members are running",
             Self::CertificateRefused { .. } => CHECK_CERTIFICATE,
             Self::Foreign { code: Code::Unimplemented, .. } => {

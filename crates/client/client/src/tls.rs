@@ -174,16 +174,12 @@ impl DialError {
     pub(crate) fn of(error: &io::Error) -> Self {
         let cause = error.get_ref().and_then(|error| error.downcast_ref::<Error>());
         match cause {
-            // rustls would print the inner error in its `Debug` form.
-            Some(Error::InvalidCertificate(CertificateError::Other(OtherError(refusal)))) => {
-                Self::Io(refusal.to_string())
-            }
             Some(Error::AlertReceived(alert)) => match refused_certificate(*alert) {
                 Some(why) => Self::CertificateRefused(why),
                 None => Self::Io(error.to_string()),
             },
             _ if error.kind() == io::ErrorKind::UnexpectedEof => Self::Closed,
-            _ => Self::Io(error.to_string()),
+            _ => Self::Io(muniment_io::tls::handshake_fault(error)),
         }
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use hyper_util::rt::TokioIo;
+use muniment_io::tls::handshake_fault;
 use parking_lot::Mutex;
 use rustls::ClientConfig;
 use rustls_pki_types::ServerName;
@@ -19,7 +20,7 @@ use tokio_rustls::client::TlsStream;
 
 use crate::preface::{AfterPreface, PREFACE};
 use crate::tcp;
-use crate::tls::{Guarded, Purpose, Refusal, Trust, handshake_fault};
+use crate::tls::{Guarded, Purpose, Refusal, Trust};
 
 /// The first pause after a failed dial; each further one doubles it.
 const PAUSE_MIN: Duration = Duration::from_millis(50);

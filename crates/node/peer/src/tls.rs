@@ -40,4 +40,3 @@ pub use role::Role;
 pub use trust::{KINDS_OF_KEYS, Purpose, Refusal, Trust, TrustError, has_usable_key, out_of_date};
 
 pub(crate) use config::client_config_by;
-pub(crate) use verifier::handshake_fault;

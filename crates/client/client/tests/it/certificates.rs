@@ -135,3 +135,17 @@ async fn a_certificate_that_is_replaced_on_disk_is_used_for_the_next_connection(
     );
     ledger.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_members_expired_certificate_is_reported_with_its_date_and_remedy() {
+    let expired = CertificateSpec { role: "node", years: (2020, 2021), ..GOOD };
+    let ledger = Ledger::start_as(expired, AcceptOptions::default()).await;
+    let mut options = ledger.options(ledger.install(&ledger.ca, GOOD));
+    options.retry.wait_for_ready = false;
+    let client = Client::new(&options).expect("the options hold");
+
+    let error = client.checkpoint(None).await.expect_err("the member is not believed");
+    assert!(error.to_string().contains("it expired at 2021-01-01T00:00:00"), "{error}");
+    assert!(error.advice().contains("renew the certificate"), "{}", error.advice());
+    ledger.stop().await;
+}

@@ -101,6 +101,11 @@ impl Ca {
 
 impl Ledger {
     pub(crate) async fn start(accept: AcceptOptions) -> Self {
+        Self::start_as(CertificateSpec { role: "node", ..GOOD }, accept).await
+    }
+
+    /// Starts a member that presents a certificate of this kind.
+    pub(crate) async fn start_as(spec: CertificateSpec, accept: AcceptOptions) -> Self {
         let dir = tempfile::tempdir().expect("a directory");
         let ca = Ca::new("hefei");
         let mut founding = founding(SUITE, 1);
@@ -133,7 +138,7 @@ impl Ledger {
         network.attach(NodeId(1), node.service());
         node.initialize().await.expect("the ledger begins");
         node.wait_running().await.expect("it recovers");
-        let (certificate, key) = write(&dir, "node", ca.issue(CertificateSpec { role: "node", ..GOOD }));
+        let (certificate, key) = write(&dir, "node", ca.issue(spec));
         let any = SocketAddr::from(([127, 0, 0, 1], 0));
         let credentials = Credentials::load(&certificate, &key).expect("they fit");
         let (trusted, shown) = (Arc::clone(&trust), Arc::clone(&credentials));

@@ -28,7 +28,6 @@ use super::connections::{Closed, ClosedCounts, Connections, Full, Group, Handsha
 use super::ledger_trust::LedgerTrust;
 use super::role::Role;
 use super::trust::{Purpose, Refusal, Trust};
-use super::verifier::handshake_fault;
 use crate::supervisor::Supervisor;
 use crate::tcp;
 
@@ -92,7 +91,7 @@ pub struct Port(JoinHandle<()>);
 
 #[derive(Debug, Error)]
 enum HandshakeError {
-    #[error("{}", handshake_fault(.0))]
+    #[error("{}", muniment_io::tls::handshake_fault(.0))]
     Io(#[from] io::Error),
     #[error("no handshake within {} ms", .0.as_millis())]
     TimedOut(Duration),

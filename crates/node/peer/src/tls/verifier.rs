@@ -1,6 +1,5 @@
 //! The certificate verifiers for rustls, implemented with [`Trust`].
 
-use std::io;
 use std::sync::Arc;
 
 use muniment_io::tls::provider;
@@ -174,16 +173,6 @@ fn alert(refusal: Refusal) -> Error {
         webpki::Error::CertRevoked => CertificateError::Revoked.into(),
         webpki::Error::UnknownIssuer => CertificateError::UnknownIssuer.into(),
         _ => CertificateError::Other(OtherError(Arc::new(refusal))).into(),
-    }
-}
-
-/// Describes why a handshake failed, using the `Refusal` if this side refused.
-pub(crate) fn handshake_fault(error: &io::Error) -> String {
-    let under = error.get_ref().and_then(|error| error.downcast_ref::<Error>());
-    match under {
-        // rustls would print the inner error in its debug form.
-        Some(Error::InvalidCertificate(CertificateError::Other(OtherError(refusal)))) => refusal.to_string(),
-        _ => error.to_string(),
     }
 }
 
