@@ -13,6 +13,8 @@ type DeniedError struct {
 	Flags verify.Flags
 	// PurposeMissing is set if the grant limits purposes, but the access states none.
 	PurposeMissing bool
+	// ItemsMissing is set if Flags has A06 because the grant limits items, but the access names none.
+	ItemsMissing bool
 	// Unconfirmed is the leaf of a grant that the search did not cite, or nil. See [FoundAuthorisation].
 	Unconfirmed *uint64
 
@@ -31,8 +33,12 @@ func (e *DeniedError) Error() string {
 	if status := e.LicenceStatus; status != nil && *status != LicenceStatusValid {
 		reasons = append(reasons, fmt.Sprintf("the licence's status is %q", status))
 	}
-	if e.Flags != 0 {
-		reasons = append(reasons, e.Flags.String())
+	for flag := range e.Flags.All() {
+		if flag == verify.A06 && e.ItemsMissing {
+			reasons = append(reasons, "A06 (the grant limits items, so name them)")
+		} else {
+			reasons = append(reasons, flag.String())
+		}
 	}
 	if e.PurposeMissing {
 		reasons = append(reasons, "the grant limits purposes, so state one")

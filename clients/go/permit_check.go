@@ -1,6 +1,10 @@
 package muniment
 
-import "context"
+import (
+	"context"
+
+	"muniment.example/muniment/verify"
+)
 
 // check returns the record that a member allows, with its grant and time. Otherwise it records the attempt, and returns
 // a [*DeniedError].
@@ -37,6 +41,7 @@ func (p *permitter) checkAccess(ctx context.Context, record Record) (Record, err
 	return Record{}, &DeniedError{
 		Flags:          checked.Flags,
 		PurposeMissing: checked.PurposeMissing,
+		ItemsMissing:   checked.Flags.Has(verify.A06) && len(access.Items) == 0,
 		Unconfirmed:    unconfirmed,
 		Attempt:        p.recordAttempt(ctx, attempt),
 	}

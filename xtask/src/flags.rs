@@ -26,7 +26,7 @@ type Template = fn(&Flag<'_>) -> String;
 /// Each file with the templates of its generated parts, in their order.
 const COPIES: [(&str, &[Template]); 5] = [
     (
-        "crates/client/reader/src/words.rs",
+        "crates/client/client/src/flag_meaning.rs",
         &[|it| format!("        Flag::{} => \"{}\",", it.code, it.summary)],
     ),
     (

@@ -73,12 +73,12 @@ fn print_permit(permit: &Permit, output: OutputFormat) -> anyhow::Result<()> {
 
 fn print_denial(denial: &Denial, output: OutputFormat) -> anyhow::Result<()> {
     let attempt = denial.attempt.as_ref().and_then(|attempt| attempt.place).map(|place| place.leaf.0);
-    let explained = |flag: Flag| ("flag", format!("{}: {}", flag.code(), view::meaning(flag)));
+    let explained = |(flag, reason): &(Flag, &str)| ("flag", format!("{}: {reason}", flag.code()));
 
     let mut lines: Lines = vec![("permitted", "no".to_owned())];
     lines.extend(denial.licence_status.map(|status| ("status", status.to_string())));
     lines.extend(denial.grant.map(|grant| ("authorisation", grant.to_string())));
-    lines.extend(denial.verdict.flags().map(explained));
+    lines.extend(denial.reasons.iter().map(explained));
     lines.push((
         "attempt",
         attempt.map_or_else(|| "not recorded".to_owned(), |leaf| format!("recorded as leaf {leaf}")),

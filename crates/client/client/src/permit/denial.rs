@@ -8,6 +8,7 @@ use muniment_core::v1::{LicenceUse, Outcome, Record};
 use muniment_core::{Flag, LeafIndex, Verdict};
 use muniment_proto::v1::CheckAccessResponse;
 
+use crate::flag_meaning::{meaning, meaning_for_planned};
 use crate::licence_status::LicenceStatus;
 use crate::submit::Submitted;
 
@@ -17,6 +18,8 @@ use crate::submit::Submitted;
 pub struct Denial {
     /// The flags that the check found. An unknown licence has none.
     pub verdict: Verdict,
+    /// Each of those flags, with what it says about this request.
+    pub reasons: Vec<(Flag, &'static str)>,
     /// For the use of a licence, its status.
     pub licence_status: Option<LicenceStatus>,
     /// The grant by which it was judged.
@@ -41,8 +44,14 @@ impl Denial {
 
         let is_allowed =
             verdict == Verdict::NONE && licence_status.is_none_or(|status| status == LicenceStatus::Valid);
+        let reason = |flag: Flag| match &record.body {
+            Some(Body::AccessExecuted(access)) => (flag, meaning_for_planned(flag, access)),
+            _ => (flag, meaning(flag)),
+        };
+
         (!is_allowed).then(|| Self {
             verdict,
+            reasons: verdict.flags().map(reason).collect(),
             licence_status,
             grant: cited(record),
             unconfirmed,
@@ -72,9 +81,12 @@ impl Denial {
 impl fmt::Display for Denial {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.licence_status.filter(|status| *status != LicenceStatus::Valid), self.grant) {
-            (Some(status), _) => write!(f, "denied: the licence is {status}"),
-            (None, Some(grant)) => write!(f, "denied with {} under the grant at leaf {grant}", self.verdict),
-            (None, None) => write!(f, "denied with {}", self.verdict),
+            (Some(status), _) => return write!(f, "denied: the licence is {status}"),
+            (None, Some(grant)) => write!(f, "denied with {} under the grant at leaf {grant}", self.verdict)?,
+            (None, None) => write!(f, "denied with {}", self.verdict)?,
         }
+
+        let reasons: Vec<&str> = self.reasons.iter().map(|(_, reason)| *reason).collect();
+        write!(f, ": {}", reasons.join("; "))
     }
 }

@@ -80,3 +80,17 @@ fn a_report_needs_a_limited_purpose_or_item_but_is_not_flagged_without_it() {
         assert!(!recorded.contains("A06") && !recorded.contains("A08"), "{recorded}");
     }
 }
+
+#[test]
+fn a_denial_says_that_no_item_or_purpose_was_named() {
+    let scene = scene();
+
+    for (consumer, reason) in [
+        ("bozhou", "A08: the grant allows only certain purposes, and none is named"),
+        ("wuhu", "A06: the grant allows only certain items, and none is named"),
+    ] {
+        let permit =
+            format!("access permit --data-set vaccinations --consumer {consumer} --rows 1 --exchange one");
+        scene.says("hefei", &permit, 7, reason);
+    }
+}

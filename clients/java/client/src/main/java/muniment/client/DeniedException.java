@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import muniment.client.records.AccessExecuted;
 import muniment.verifier.Flag;
 import muniment.verifier.Verdict;
 
@@ -42,8 +43,16 @@ public final class DeniedException extends MunimentException {
 
   private static String explain(CheckedAccess checked, OptionalLong unconfirmed) {
     List<String> reasons = new ArrayList<>();
-    if (!checked.isAllowed()) {
-      reasons.add(checked.verdict().toString());
+    long flags = checked.verdict().bits();
+
+    boolean namesNoItems =
+        checked.record().body() instanceof AccessExecuted access && access.items().isEmpty();
+    if (namesNoItems && checked.verdict().has(Flag.A06)) {
+      reasons.add("A06 (the grant limits items, but the access names none)");
+      flags &= ~Flag.A06.mask();
+    }
+    if (flags != 0) {
+      reasons.add(new Verdict(flags).toString());
     }
     if (checked.isPurposeMissing()) {
       reasons.add("the grant limits purposes, but the access states none");
