@@ -63,8 +63,8 @@ pub(crate) struct SubmitArguments {
     /// How many rows you expect to read in a month. It sets no quota.
     #[arg(long, value_name = "ROWS")]
     rows_per_month: Option<u64>,
-    /// The providing bureau, if several have a data set of that name.
-    #[arg(long, value_name = "BUREAU")]
+    /// The providing bureau or party, if several have a data set of that name.
+    #[arg(long, value_name = "NAME")]
     provider: Option<String>,
     /// One of your bureau's parties. Default: your bureau.
     #[arg(long, value_name = "NAME")]
@@ -147,7 +147,7 @@ impl Which {
 
         filter.applicant = self.applicant.as_deref().map(|name| sharing.sought_party(name)).transpose()?;
         if let Some(name) = &self.data_set {
-            filter.data_set = Some(sharing.data_set(name, filter.provider_bureau).await?.0);
+            filter.data_set = Some(sharing.data_set(name, filter.provider_bureau.map(Into::into)).await?.0);
         }
         Ok(sharing.application(filter).await?)
     }

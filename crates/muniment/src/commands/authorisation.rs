@@ -134,7 +134,7 @@ impl Which {
         };
 
         if let Some(name) = &self.data_set {
-            filter.data_set = Some(sharing.data_set(name, grantor).await?.0);
+            filter.data_set = Some(sharing.data_set(name, grantor.map(Into::into)).await?.0);
         }
         Ok(sharing.find_grant(filter).await?)
     }

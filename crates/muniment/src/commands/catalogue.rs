@@ -44,8 +44,8 @@ pub(crate) struct ListArguments {
     /// Parts of the title or the code. An entry must have all of them.
     #[arg(value_name = "WORD")]
     words: Vec<String>,
-    /// Only the data sets of this bureau and its parties.
-    #[arg(long, value_name = "BUREAU")]
+    /// Only the data sets of this party, or of this bureau and its parties.
+    #[arg(long, value_name = "NAME")]
     provider: Option<String>,
     /// Include withdrawn entries.
     #[arg(long)]
@@ -80,7 +80,7 @@ pub(crate) async fn run(client: &Client, command: CatalogueCommand) -> anyhow::R
 
 async fn list(client: &Client, arguments: ListArguments) -> anyhow::Result<Exit> {
     let sharing = open(client, false).await?;
-    let provider = arguments.provider.map(|name| sharing.find_bureau(&name)).transpose()?;
+    let provider = arguments.provider.map(|name| sharing.find_provider(&name)).transpose()?;
     let search = Search { text: arguments.words.join(" "), provider, with_withdrawn: arguments.all };
 
     let limit = row_limit(arguments.limit, arguments.output);

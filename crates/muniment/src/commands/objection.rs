@@ -23,8 +23,8 @@ pub(crate) struct RaiseArguments {
     /// The data set's code or title.
     #[arg(long, value_name = "NAME")]
     data_set: String,
-    /// The providing bureau, if several have a data set of that name, or with --unlisted.
-    #[arg(long, value_name = "BUREAU")]
+    /// The providing bureau or party, if several have a data set of that name, or with --unlisted.
+    #[arg(long, value_name = "NAME")]
     provider: Option<String>,
     /// What is wrong. Name no person: the record is permanent.
     #[arg(long, value_name = "TEXT", value_parser = one_line)]

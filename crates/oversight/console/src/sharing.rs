@@ -81,7 +81,7 @@ async fn catalogue(Extension(api): Shared, body: Bytes) -> Result<Response, Fail
     let (request, sharing) = open(&api, &body).await?;
     let search = Search {
         text: request.text,
-        provider: request.provider.map(BureauNumber),
+        provider: request.provider.map(|number| BureauNumber(number).into()),
         with_withdrawn: request.with_closed,
     };
 

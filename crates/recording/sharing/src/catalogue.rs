@@ -2,16 +2,18 @@
 
 mod drafts;
 mod lookup;
+mod provider;
 
 use muniment_client::Dossier;
+use muniment_core::Kind;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{CataloguePublished, CatalogueUpdated, ShareClass, SharingMode};
-use muniment_core::{BureauNumber, Kind};
 use muniment_proto::v1::ListDossiersRequest;
 use muniment_state_machine::has_common_catalogue;
 
 pub use self::drafts::Description;
 pub(crate) use self::lookup::{ensure_shared, full_codes, item_codes};
+pub use self::provider::Provider;
 use crate::history::{body, misfiled, records};
 use crate::{Error, Event, Result, Sharing};
 
@@ -112,8 +114,8 @@ pub fn mode_name(mode: SharingMode) -> String {
 pub struct Search {
     /// Words that must each occur in the code or the title.
     pub text: String,
-    /// The bureau that provides them, itself or for a party.
-    pub provider: Option<BureauNumber>,
+    /// Who provides them.
+    pub provider: Option<Provider>,
     /// Whether to include withdrawn entries.
     pub with_withdrawn: bool,
 }
@@ -128,15 +130,30 @@ impl Sharing<'_> {
     ) -> Result<(), E> {
         let request = ListDossiersRequest {
             text: search.text,
-            provider_bureau: search.provider.map_or(0, |bureau| bureau.0),
+            provider_bureau: search.provider.as_ref().map_or(0, |provider| provider.bureau.0),
             open_only: !search.with_withdrawn,
             brief: true,
             ..ListDossiersRequest::default()
         };
-        let mut pages = self.pages(Kind::CataloguePublished, request, limit);
 
-        while let Some(page) = pages.next().await? {
-            page.into_iter().try_for_each(|dossier| visit(Entry::of(dossier)?))?;
+        // A node selects only by bureau, so a party's entries may lie anywhere among its bureau's.
+        let is_for_party = search.provider.as_ref().is_some_and(|provider| provider.party.is_some());
+        let mut pages =
+            self.pages(Kind::CataloguePublished, request, if is_for_party { usize::MAX } else { limit });
+
+        let mut visited = 0;
+        while visited < limit
+            && let Some(page) = pages.next().await?
+        {
+            for dossier in page {
+                let entry = Entry::of(dossier)?;
+                if visited < limit
+                    && search.provider.as_ref().is_none_or(|provider| provider.provides(&entry))
+                {
+                    visited += 1;
+                    visit(entry)?;
+                }
+            }
         }
         Ok(())
     }

@@ -126,7 +126,7 @@ impl Sharing<'_> {
     }
 
     /// The bureau whose own name this is.
-    fn bureau_with(&self, name: &str) -> Option<BureauNumber> {
+    pub(crate) fn bureau_with(&self, name: &str) -> Option<BureauNumber> {
         let bureau = self.parties.bureaus().find(|bureau| bureau.own_names.iter().any(|own| own == name));
         bureau.map(|bureau| BureauNumber(bureau.bureau))
     }

@@ -12,6 +12,7 @@ use muniment_reader::words::time;
 
 use crate::RefusalKind::{Conflict, Invalid, Unknown};
 use crate::application::{Application, ApplicationFilter};
+use crate::catalogue::Provider;
 use crate::grant::GrantFilter;
 use crate::history::{body, misfiled, records};
 use crate::{Draft, RefusalCode, Result, Sharing};
@@ -61,7 +62,7 @@ impl Sharing<'_> {
         self.objections(request).await?.pop().ok_or_else(unknown)
     }
 
-    /// Drafts an objection to a data set. That and its providing bureau are given as they were typed.
+    /// Drafts an objection to a data set. That and its provider are given as they were typed.
     ///
     /// # Errors
     /// If a name is unknown or ambiguous, no bureau would receive it, the time has passed, or the same objection
@@ -69,24 +70,24 @@ impl Sharing<'_> {
     pub async fn raise_objection(
         &self,
         data_set: &str,
-        bureau: Option<&str>,
+        provider: Option<&str>,
         ground: String,
         due: Option<UnixMillis>,
     ) -> Result<Draft> {
         self.ensure_whole_bureau("raise an objection")?;
 
-        let bureau = bureau.map(|typed| self.find_bureau(typed)).transpose()?;
-        let (data_set, entry) = self.data_set(data_set, bureau).await?;
+        let named = provider.map(|typed| self.find_provider(typed)).transpose()?;
+        let (data_set, entry) = self.data_set(data_set, named.clone()).await?;
 
         let Addressee { provider, source } = match entry {
-            Some(entry) if bureau.is_some() && entry.dossier.provider_bureau != bureau => {
+            Some(entry) if named.as_ref().is_some_and(|named| !named.provides(&entry)) => {
                 let provider = self.label(&entry.current.provider);
                 return Err(
                     Invalid.because(format!("{data_set} is provided by {provider}: correct --provider"))
                 );
             }
             Some(entry) => Addressee { provider: entry.current.provider, source: Some(entry.dossier.first) },
-            None => Box::pin(self.addressee_without_entry(&data_set, bureau)).await?,
+            None => Box::pin(self.addressee_without_entry(&data_set, named)).await?,
         };
 
         due.map_or(Ok(()), |due| self.ensure_due_later(due))?;
@@ -115,20 +116,20 @@ impl Sharing<'_> {
     }
 
     /// Finds the provider of a withheld entry in the caller's grants and applications.
-    async fn addressee_without_entry(
-        &self,
-        data_set: &str,
-        bureau: Option<BureauNumber>,
-    ) -> Result<Addressee> {
+    async fn addressee_without_entry(&self, data_set: &str, named: Option<Provider>) -> Result<Addressee> {
+        let bureau = named.as_ref().map(|named| named.bureau);
+        let party = named.and_then(|named| named.party);
+
         let mut known = self.known_providers(data_set).await?;
         let names = Vec::from_iter(known.keys().map(|known| quote(self.bureaus.name(*known))));
 
         let sole = known.keys().next().copied().filter(|_| known.len() == 1);
         if let Some(addressee) = bureau.or(sole).and_then(|chosen| known.remove(&chosen)) {
-            return Ok(addressee);
+            return Ok(Addressee { provider: party.unwrap_or(addressee.provider), ..addressee });
         }
         if let Some(bureau) = bureau.filter(|_| self.accepts_unlisted) {
-            return Ok(Addressee { provider: self.party(&bureau.0.to_string())?, source: None });
+            let provider = party.map_or_else(|| self.party(&bureau.0.to_string()), Ok)?;
+            return Ok(Addressee { provider, source: None });
         }
 
         let choices = if names.is_empty() { "BUREAU and --unlisted".to_owned() } else { names.join(" or ") };

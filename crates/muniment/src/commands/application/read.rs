@@ -54,7 +54,7 @@ pub(super) async fn list(client: &Client, arguments: ListArguments) -> anyhow::R
         ..ApplicationFilter::default()
     };
     if let Some(name) = &arguments.data_set {
-        filter.data_set = Some(sharing.data_set(name, filter.provider_bureau).await?.0);
+        filter.data_set = Some(sharing.data_set(name, filter.provider_bureau.map(Into::into)).await?.0);
     }
 
     let columns =

@@ -29,6 +29,35 @@ impl Departments {
 }
 
 #[test]
+fn a_departments_name_chooses_the_provider() {
+    let city = Departments::with_entries();
+    let listed = |provider| {
+        let entries = city.json("bozhou", &format!("catalogue list --provider {provider}"));
+        entries.as_array().unwrap().len()
+    };
+    assert_eq!(["hefei", "hefei-health", POLICE].map(listed), [2, 1, 1]);
+
+    // Both departments call their data set "Register".
+    let applied =
+        city.json("bozhou", "application submit --data-set Register --provider hefei-police --purpose care");
+    assert_eq!(applied["record"]["sharing_applied"]["data_sets"], json!(["dataset:residents"]));
+    let objected =
+        city.json("bozhou", "objection raise --data-set Register --provider hefei-health --ground outdated");
+    assert_eq!(objected["record"]["objection_raised"]["provider"], HEALTH);
+
+    let of_sibling = "application submit --data-set dataset:births --provider hefei-police --purpose care";
+    let refused = city.run("bozhou", of_sibling).expect_code(2).stderr;
+    assert!(refused.contains("check the provider"), "{refused}");
+
+    city.json("health", "authorisation grant --to bozhou --data-set births");
+    city.json("bozhou", "access record --data-set Register --provider hefei-health --rows 1 --exchange one");
+    assert_eq!(
+        city.json("bozhou", "query --kind access_executed --provider hefei-health").as_array().unwrap().len(),
+        1
+    );
+}
+
+#[test]
 fn siblings_each_decide_and_owe_only_their_own_part() {
     let city = Departments::with_entries();
     let owed = |context| {

@@ -20,14 +20,14 @@ pub(super) struct DataSet {
 impl Sharing<'_> {
     pub(super) async fn accessed_data_set(&self, typed: &TypedAccess) -> Result<DataSet> {
         let provider = typed.provider.as_deref().map(|name| self.sought_party(name)).transpose()?;
-        let bureau = match &provider {
-            Some(name) => self.parties.owner(name),
+        let chosen = match &provider {
+            Some(name) => self.provider_called(name),
             // Several bureaus may use one title. A caller that names another's party as consumer means its own.
-            None if self.has_foreign_consumer(typed)? => self.client.bureau(),
+            None if self.has_foreign_consumer(typed)? => self.client.bureau().map(Into::into),
             None => None,
         };
 
-        if let Some((code, entry)) = if_offered(self.data_set(&typed.data_set, bureau).await)? {
+        if let Some((code, entry)) = if_offered(self.data_set(&typed.data_set, chosen).await)? {
             return Ok(DataSet { code, entry, is_looked_up: true });
         }
         if provider.is_none() || !typed.data_set.contains(':') {

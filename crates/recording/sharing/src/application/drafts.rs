@@ -54,12 +54,12 @@ impl Sharing<'_> {
     /// If a name is unknown, the data is not shared, or the same application waits already.
     pub async fn apply(&self, request: Request) -> Result<(Draft, Vec<Entry>)> {
         let applicant = self.own_party(request.applicant.as_deref())?;
-        let provider = request.provider.as_deref().map(|name| self.find_bureau(name)).transpose()?;
+        let provider = request.provider.as_deref().map(|name| self.find_provider(name)).transpose()?;
 
         let mut data_sets = BTreeSet::new();
         let mut entries = Vec::new();
         for name in distinct("data set", &request.data_sets, DATA_SETS_MAX)? {
-            let (code, entry) = self.data_set(name, provider).await?;
+            let (code, entry) = self.data_set(name, provider.clone()).await?;
             data_sets.insert(code);
             entries.extend(entry);
         }
@@ -70,7 +70,7 @@ impl Sharing<'_> {
             let actual = &entry.current.provider;
             let fault = if self.is_same_party(actual, &applicant) {
                 "that is the applicant itself"
-            } else if provider.is_some() && entry.dossier.provider_bureau != provider {
+            } else if provider.as_ref().is_some_and(|provider| !provider.provides(entry)) {
                 "check the provider"
             } else if !self.is_same_party(actual, &entries[0].current.provider) {
                 "apply to each provider separately"

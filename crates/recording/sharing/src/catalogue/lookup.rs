@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Word;
-use muniment_core::{BureauNumber, Kind, spelling};
+use muniment_core::{Kind, spelling};
 use muniment_proto::v1::ListDossiersRequest;
 
-use super::{Entry, EntryState};
+use super::{Entry, EntryState, Provider};
 use crate::RefusalKind::{Conflict, Invalid, Unknown};
 use crate::limits::{distinct, ensure_short};
 use crate::names::{codes, hint, is_called, spellings};
@@ -20,17 +20,17 @@ const NAMESAKES_MAX: usize = 32;
 
 impl Sharing<'_> {
     /// The entry with a full code, or the only one with a plain name as its code or title. If several have that
-    /// name, only those of the bureau `provider` count.
+    /// name, only those of `provider` count.
     ///
     /// # Errors
     /// If there is none, or several. The error has the nearest match.
-    pub async fn entry(&self, typed: &str, provider: Option<BureauNumber>) -> Result<Entry> {
-        self.sole_entry(typed, self.entries_called(typed, provider).await?).await
+    pub async fn entry(&self, typed: &str, provider: Option<Provider>) -> Result<Entry> {
+        self.sole_entry(typed, self.entries_called(typed, provider.as_ref()).await?).await
     }
 
     /// As [`Self::entry`]. If several have the name, only the caller's own count.
     pub async fn own_entry(&self, typed: &str) -> Result<Entry> {
-        let mut found = self.entries_called(typed, self.client.bureau()).await?;
+        let mut found = self.entries_called(typed, self.client.bureau().map(Provider::from).as_ref()).await?;
         prefer(&mut found, |entry| self.is_own_entry(entry));
 
         self.sole_entry(typed, found).await
@@ -38,17 +38,13 @@ impl Sharing<'_> {
 
     /// As [`Self::entry`], but gives a code. That also works for a withheld entry, if the caller has a grant or
     /// an application for it, or accepts unlisted names.
-    pub async fn data_set(
-        &self,
-        typed: &str,
-        provider: Option<BureauNumber>,
-    ) -> Result<(String, Option<Entry>)> {
-        let entry = self.choose_entry(typed, self.entries_called(typed, provider).await?)?;
+    pub async fn data_set(&self, typed: &str, provider: Option<Provider>) -> Result<(String, Option<Entry>)> {
+        let entry = self.choose_entry(typed, self.entries_called(typed, provider.as_ref()).await?)?;
         let code = full_codes(typed).ok().and_then(|codes| codes.into_iter().next());
 
         // Another bureau's title must not take over the code of a withheld entry.
         let is_certain = |entry: &Entry| {
-            let is_of_provider = provider.is_some() && entry.dossier.provider_bureau == provider;
+            let is_of_provider = provider.as_ref().is_some_and(|provider| provider.provides(entry));
             is_of_provider || typed.contains(':') || code.as_ref() == Some(&entry.current.data_set)
         };
         let is_withheld = match &code {
@@ -123,7 +119,7 @@ impl Sharing<'_> {
         }
     }
 
-    async fn entries_called(&self, typed: &str, provider: Option<BureauNumber>) -> Result<Vec<Entry>> {
+    async fn entries_called(&self, typed: &str, provider: Option<&Provider>) -> Result<Vec<Entry>> {
         ensure_short("data set", typed)?;
 
         // A title need not be a valid code.
@@ -140,13 +136,14 @@ impl Sharing<'_> {
         let request = ListDossiersRequest {
             text: spelling::text(typed).into_owned(),
             exact: true,
-            provider_bureau: provider.map_or(0, |bureau| bureau.0),
+            provider_bureau: provider.map_or(0, |provider| provider.bureau.0),
             ..ListDossiersRequest::default()
         };
         found.extend(self.entries(request, NAMESAKES_MAX + 1).await?);
         found.sort_by_key(|entry| entry.dossier.first.leaf);
         found.dedup_by_key(|entry| entry.dossier.first.leaf);
-        prefer(&mut found, |entry| entry.dossier.provider_bureau == provider);
+        prefer(&mut found, |entry| entry.dossier.provider_bureau == provider.map(|provider| provider.bureau));
+        prefer(&mut found, |entry| provider.is_some_and(|provider| provider.provides(entry)));
         Ok(found)
     }
 
