@@ -80,12 +80,16 @@ impl BatchRun<'_> {
 
         let signed = admission.content.as_ref().map_err(Clone::clone);
         let signed = signed.and_then(|signed| Ok((signed, self.signer(admission, signed.name)?)));
+        let is_of_former_node = signed.is_err() && self.is_of_former_node(admission);
         self.ledger.state.settle(log_index)?;
 
         let (SignedRecords { name, records, groups }, signer) = match signed {
             Ok(signer) => signer,
             Err(rejection) => {
-                self.alarm(Alarm::AdmissionDropped { log_index, part, rejection: rejection.clone() });
+                if !is_of_former_node {
+                    self.alarm(Alarm::AdmissionDropped { log_index, part, rejection: rejection.clone() });
+                }
+
                 let count =
                     usize::try_from(admission.admission.record_count()).expect("at most 2,048 records");
                 let outcomes = vec![Outcome::Rejected(rejection.clone()); count];
@@ -140,6 +144,13 @@ impl BatchRun<'_> {
         }
 
         Ok(AdmissionOutcome { outcomes, dropped: None })
+    }
+
+    /// Whether a node that has left the ledger signed the admission. Under load, some of its admissions follow the
+    /// handover in the log, so dropping them is no fault.
+    fn is_of_former_node(&self, admission: &VerifiedAdmission) -> bool {
+        let key = self.ledger.state.get::<AdmissionKey>(&admission.admission.public_key);
+        admission.content.is_ok() && key.is_some_and(|key| key.retired)
     }
 
     /// The signer of an admission, if its signature is timely and its key is valid now.

@@ -7,6 +7,7 @@ use muniment_core::invitation::{Invitation, JoinRequest, MembershipDocument, Nod
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Hash, NodeId, Suite, v1};
 
+use muniment_state_machine::Alarm;
 use muniment_state_machine::rules::draft_invitation;
 
 use crate::fixture::*;
@@ -147,6 +148,28 @@ fn a_replacement_retires_the_old_keys_for_good() {
     scene.append(HEFEI, completion(&scene, &[1, 2]));
     let again = invite(&draft(&scene, entry("wuhu", 3), 3));
     check(&mut scene, vec![("the old keys", HEFEI, again.into(), DOCUMENT)]);
+}
+
+#[test]
+fn an_admission_that_a_replacement_overtakes_is_refused_without_an_alarm() {
+    let mut scene = scene();
+    let invitation = draft(&scene, entry("wuhu", 4), 4);
+    scene.agree(invite(&invitation));
+
+    let id = scene.id();
+    let records = [scene.record(WUHU, access("in flight", None))];
+    let in_flight = scene.part(&admission_key(WUHU), &[(id, &records)]);
+    scene.append(HEFEI, invitation.admission());
+
+    let of_stranger = scene.part(&admission_key(9), &[(id, &records)]);
+    let applied = scene.apply(&[in_flight, of_stranger]);
+    assert!(applied.leaves.is_empty());
+
+    let alarmed_parts = applied.alarms.iter().filter_map(|alarm| match alarm {
+        Alarm::AdmissionDropped { part, .. } => Some(*part),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(alarmed_parts), [1], "only the stranger's is a fault");
 }
 
 #[test]
