@@ -98,7 +98,7 @@ enum Response {
 async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<Exit> {
     let mut rows = Rows::new(COLUMNS);
     let mut failed = Vec::new();
-    let mut silent = Vec::new();
+    let mut notes = Vec::new();
     let mut has_responded = false;
     let mut accepts_writes = false;
 
@@ -107,12 +107,19 @@ async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<
             Ok(status) => {
                 has_responded = true;
                 accepts_writes |= status.node.as_ref().is_some_and(may_write);
-                silent.extend(silent_peers_warning(&status));
+                notes.extend(silent_peers_warning(&status));
+
+                // A reason ends with its remedy, which is too long for a table's column.
+                let mut reason = status.node.as_ref().map(|node| node.state_reason.as_str());
+                reason.take_if(|reason| reason.is_empty());
+                if arguments.output == RowsFormat::Table {
+                    notes.extend(reason.take().map(|reason| format!("{endpoint}: {reason}")));
+                }
 
                 let mut json = proto_json::to_json("muniment.admin.v1.GetStatusResponse", &status)?;
                 // Protobuf's JSON omits an empty string, but scripts rely on this field with any build.
                 json["commit"] = status.commit.as_str().into();
-                let cells = cells(&endpoint, &status);
+                let cells = cells(&endpoint, &status, reason);
                 rows.push(cells, StatusJson { endpoint, answered: true, response: Response::Status(json) });
             }
             Err(error) => {
@@ -132,8 +139,8 @@ async fn status(client: &Client, arguments: &StatusArguments) -> anyhow::Result<
             console::note(format_args!("muniment: {error}; {}", error.advice()))?;
         }
         rows.print(arguments.output)?;
-        for report in &silent {
-            console::note(format_args!("muniment: {report}"))?;
+        for note in &notes {
+            console::note(format_args!("muniment: {note}"))?;
         }
         return Ok(if accepts_writes { Exit::Ok } else { Exit::Undecidable });
     }
@@ -205,13 +212,13 @@ fn describe_progress(progress: CatchUp) -> String {
     }
 }
 
-fn cells(endpoint: &str, status: &GetStatusResponse) -> Vec<String> {
+fn cells(endpoint: &str, status: &GetStatusResponse, reason: Option<&str>) -> Vec<String> {
     let node = status.node.clone().unwrap_or_default();
     let short = |name: &str, prefix: &str| name.strip_prefix(prefix).unwrap_or(name).to_lowercase();
 
     let mut state = short(node.state().as_str_name(), "NODE_STATE_");
-    if !node.state_reason.is_empty() {
-        state = format!("{state}: {}", node.state_reason);
+    if let Some(reason) = reason {
+        state = format!("{state}: {reason}");
     }
     if let Some(progress) = node.catch_up {
         state = format!("{state}: {}", describe_progress(progress));
@@ -278,7 +285,7 @@ mod tests {
                 Some(CatchUp { tree_size: 9, fetched_bytes, bytes, seconds_left, checked_leaves, leaves });
             let node = NodeStatus { state: NodeState::Recovering.into(), catch_up, ..NodeStatus::default() };
             let status = GetStatusResponse { node: Some(node), ..GetStatusResponse::default() };
-            cells("localhost:7443", &status).swap_remove(2)
+            cells("localhost:7443", &status, None).swap_remove(2)
         };
         assert_eq!(shown(0, (0, 0), None), "recovering: fetching a snapshot of 3.00 MiB");
         assert_eq!(

@@ -256,8 +256,10 @@ fn a_restored_disk_does_not_fork_the_ledger() {
     let write = "muniment record example licence_used | muniment --deadline 6 record submit -";
     bureaus.admin("wuhu", write).expect_code(5);
     wait_until("the log has the alarm", || bureaus.log("bozhou").contains("AWAITING_MEMBERS: waiting for"));
-    let status = bureaus.admin("bozhou", "muniment cluster status").stdout;
-    assert!(status.contains("node 1: ") && status.contains("munimentd confirm-disk"), "{status}");
+    let status = bureaus.admin("bozhou", "muniment cluster status");
+    let (table, notes) = (status.stdout, status.stderr);
+    assert!(table.contains("recovering") && table.lines().all(|line| line.len() < 160), "{table}");
+    assert!(notes.contains("node 1: ") && notes.contains("munimentd confirm-disk"), "{notes}");
 
     bureaus.start("hefei");
     bureaus.wait_healthy("hefei", &FOUNDERS);
