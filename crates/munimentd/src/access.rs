@@ -15,8 +15,18 @@ use rustix::process::{Gid, Uid, geteuid};
 use rustix::thread::{set_thread_gid, set_thread_groups, set_thread_uid};
 
 /// The names of a member's entries in its data directory, up to the first dot.
-const MEMBER_FILES: [&str; 11] = [
-    "ABORTED", "CONFIRM", "FIRST", "LOCK", "PROMISES", "VOTE", "damaged", "identity", "ledger", "lookup",
+const MEMBER_FILES: [&str; 12] = [
+    "ABORTED",
+    "BACKED_UP",
+    "CONFIRM",
+    "FIRST",
+    "LOCK",
+    "PROMISES",
+    "VOTE",
+    "damaged",
+    "identity",
+    "ledger",
+    "lookup",
     "raft",
 ];
 

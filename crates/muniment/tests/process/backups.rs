@@ -6,11 +6,14 @@ use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::bureaus::{Bureaus, DEPLOYMENT, FOUNDERS, Load, RECOVERY, block, wait_until};
+use crate::bureaus::{Bureaus, DEPLOYMENT, FOUNDERS, Load, RECOVERY, access, block, wait_until};
 use crate::ledger::{json, munimentd};
 use crate::muniment::{Ended, copy_dir, ended};
 use crate::recovery::{NEW_ORIGIN, recover};
 use muniment_core::trust::TrustFile;
+use muniment_core::v1::anchor::Anchored;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{Anchor, Record};
 
 fn guide(bureaus: &Bureaus, code: &str, label: &str) -> Ended {
     bureaus.run(code, &format!("BACKUP=backup\n{}", block(RECOVERY, label)))
@@ -25,6 +28,29 @@ fn leaves(bureaus: &Bureaus) -> u64 {
 pub(crate) fn files(dir: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
     paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+}
+
+#[test]
+fn a_restart_keeps_the_times_of_the_last_backup_and_time_stamp() {
+    const TIMES: [&str; 2] = ["muniment_backup_timestamp_seconds", "muniment_anchor_timestamp_seconds"];
+
+    let mut bureaus = Bureaus::bootstrap(&["hefei"], "");
+    let token = Anchored::TimestampToken(vec![1; 8]);
+    let anchor = Record { body: Some(Body::Anchor(Anchor { anchored: Some(token) })), ..access() };
+    bureaus.submit_batch("hefei", std::iter::once(anchor));
+    // The index then has a watermark beyond the time stamp, and does not read it again.
+    bureaus.fill("hefei", 10);
+    guide(&bureaus, "hefei", "backup").expect_code(0);
+
+    let times = |bureaus: &Bureaus| TIMES.map(|name| bureaus.metric("hefei", name).unwrap_or_default());
+    wait_until("both times are known", || times(&bureaus).iter().all(|time| *time > 1e9));
+    let before = times(&bureaus);
+
+    bureaus.stop("hefei");
+    bureaus.start("hefei");
+    bureaus.write("hefei");
+    wait_until("the index is open", || bureaus.metric("hefei", "muniment_anchors") == Some(1.0));
+    assert_eq!(times(&bureaus), before);
 }
 
 #[test]

@@ -115,7 +115,7 @@ impl Metrics<'_> {
         checks.add("clock", is_off, finding.to_owned(), &runbook("synchronise it", "ClockWrong"));
 
         for (code, _) in self.series("muniment_listed_alarms") {
-            let remedy = "look it up in docs/reference/alarms.md; it stays listed until the member restarts";
+            let remedy = "look it up in docs/reference/alarms.md, which also says when it is removed";
             checks.add("alarms", true, format!("{code} was raised"), remedy);
         }
 
@@ -177,7 +177,7 @@ impl Metrics<'_> {
         }
     }
 
-    /// A member forgets both times when it restarts.
+    /// A job that has never run is due from the member's start.
     fn check_jobs(&self, started: i64, checks: &mut Checks) {
         for (subject, metric, age_max, remedy) in [
             ("backup", "backup", 36 * HOUR, runbook("deploy with --backups, or repair the job", "BackupOld")),
@@ -189,10 +189,10 @@ impl Metrics<'_> {
             ),
         ] {
             let last = self.value(&format!("muniment_{metric}_timestamp_seconds")).unwrap_or_default();
-            let age = self.now - last.max(if last == 0 { started } else { 0 });
+            let age = self.now - if last == 0 { started } else { last };
 
             let finding = match last {
-                0 => format!("none since the member started, {} hours ago", age / HOUR),
+                0 => format!("none so far, and the member started {} hours ago", age / HOUR),
                 _ => format!("the last one was {} hours ago", age / HOUR),
             };
             checks.add(subject, age > age_max, finding, &remedy);

@@ -41,6 +41,11 @@ async fn a_member_without_a_majority_says_since_when_and_who_is_missing() {
     until(async || ready(&ledger).await.starts_with("HTTP/1.1 200").then_some(())).await;
     assert!(ledger.metric(left, "muniment_quorum_lost_seconds").await == 0.0);
     ledger.submit(&ledger.client(left), 10, Level::Cosigned).await;
+
+    // `doctor` fails for each alarm that the metrics list.
+    let metrics = async || ledger.get_internal(left, "/metrics").await.expect("it answers");
+    until(async || (!metrics().await.contains("QUORUM_LOST")).then_some(())).await;
+
     let mut healthy_voters = [left as u64 + 1, others[0] as u64 + 1];
     healthy_voters.sort_unstable();
     let status = async || ledger.statuses().await[left].take().expect("it answers");

@@ -35,7 +35,7 @@ macro_rules! alarm_codes {
 alarm_codes! {
     QuorumLost "QUORUM_LOST"
         "For 10 s no write through this member could reach a majority."
-        "@MunimentMajorityLost. If it is over, find out what cut the member off.",
+        "@MunimentMajorityLost",
     NotReached "NOT_REACHED"
         "This member reaches others, but they, or the leader, cannot connect to it."
         "@MunimentNotReached",
@@ -116,7 +116,7 @@ alarm_codes! {
 
     SnapshotFetchFailed "SNAPSHOT_FETCH_FAILED"
         "Fetching a certified snapshot to catch up failed. The member retries."
-        "If it repeats, STATE in `muniment cluster status` gives the reason: free disk space, or start the \
+        "If it repeats, `muniment cluster status` gives the reason: free disk space, or start the \
          other members.",
     ReplicaFeedInvalid "REPLICA_FEED_INVALID"
         "A read replica refused a snapshot, checkpoint or entry from its member. It keeps what it has, and retries."
@@ -261,8 +261,9 @@ mod tests {
 An alarm is an event that an operator should look at. It has the form `CODE: text`. Match on the code: the
 text may change in any release.
 
-`muniment cluster status -o json` lists each member's alarms under `alarms`, oldest first. A member keeps up
-to 64 until it restarts, so a listed alarm may be over. When the list is full, a new alarm replaces the oldest
+`muniment cluster status -o json` lists each member's alarms under `alarms`, oldest first. An alarm about
+a majority, a connection, a clock, a full disk or a slow vote is removed when its cause ends. Of the others, a member
+keeps up to 64 until it restarts. When the list is full, a new alarm replaces the oldest
 with the same code, or else with the commonest code. The log has every alarm with its time, in the field `alarm`.
 The metric `muniment_alarms` counts them.
 

@@ -24,6 +24,7 @@ mod feed;
 mod gauges;
 mod handle;
 mod health;
+mod lasting_alarm;
 mod lifecycle;
 mod log;
 mod messages;

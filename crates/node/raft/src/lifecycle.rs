@@ -319,6 +319,11 @@ impl Lifecycle {
         alarms.kept.push(alarm);
     }
 
+    /// Removes one listed alarm. Others with its code may have another cause.
+    pub(crate) fn withdraw_alarm(&self, ended: &Alarm) {
+        self.shared.alarms.lock().kept.retain(|alarm| alarm != ended);
+    }
+
     /// Removes the listed alarms that have this code.
     pub fn withdraw_alarms(&self, code: AlarmCode) {
         self.shared.alarms.lock().kept.retain(|alarm| alarm.code != code);

@@ -33,7 +33,8 @@ pub(crate) struct LedgerMetrics {
 
 impl LedgerMetrics {
     pub(crate) fn register(&self, registry: &mut Registry, is_member: bool) {
-        let help = "Alarms that the node lists, by code. It lists up to 64 until it restarts";
+        let help =
+            "Alarms that the node lists, by code. Each stays until its cause ends or the node restarts";
         registry.register("muniment_listed_alarms", help, self.alarms.clone());
         if !is_member {
             return;
@@ -55,7 +56,7 @@ impl LedgerMetrics {
             ("muniment_anchors", "Anchor records in the ledger, such as time stamps", &self.anchors),
             (
                 "muniment_anchor_timestamp_seconds",
-                "Unix time of the last anchor record; 0 if there was none since the node started",
+                "Unix time of the last anchor record; 0 if there was none",
                 &self.anchored,
             ),
             (

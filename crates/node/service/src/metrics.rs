@@ -309,8 +309,7 @@ impl Metrics {
         registry.register_with_unit("muniment_quorum_lost", help, Unit::Seconds, self.quorum_lost.clone());
         let help = "Time since the peer last responded to this node on both connections";
         registry.register_with_unit("muniment_peer_silence", help, Unit::Seconds, self.peer_silence.clone());
-        let help =
-            "Unix time at which a backup from this member last completed; 0 if none has since it started";
+        let help = "Unix time at which a backup from this member last completed; 0 if none has";
         registry.register_with_unit("muniment_backup_timestamp", help, Unit::Seconds, self.backed_up.clone());
 
         let help = "Always 1. The labels say which member this is";

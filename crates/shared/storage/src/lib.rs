@@ -23,6 +23,7 @@ mod frame;
 pub mod fsck;
 pub mod identity;
 pub mod install;
+pub mod last_backup;
 pub mod ledger;
 mod log_end;
 pub mod manifest;

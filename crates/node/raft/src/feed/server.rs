@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use muniment_core::{LogIndex, TreeSize, UnixMillis};
+use muniment_storage::last_backup;
 use muniment_storage::manifest::{DirectorySource, FileSource as _};
 use parking_lot::Mutex;
 use thiserror::Error;
@@ -60,10 +61,13 @@ impl FeedServer {
     #[must_use]
     pub fn new(node: Handle<SystemEnvironment>) -> Self {
         let reads = Arc::new(Semaphore::new(READS_MAX));
-        Self { node, reads, last_request: Mutex::default(), backed_up_at: AtomicU64::new(0) }
+        let space = &node.core.space;
+        let backed_up_at = last_backup::read(space.disk(), space.data_dir()).map_or(0, |time| time.0);
+
+        Self { node, reads, last_request: Mutex::default(), backed_up_at: AtomicU64::new(backed_up_at) }
     }
 
-    /// When a backup last reported that it was complete; 0 if none has since the start.
+    /// When a backup last reported that it was complete; 0 if none has.
     #[must_use]
     pub fn backed_up_at(&self) -> UnixMillis {
         UnixMillis(self.backed_up_at.load(Ordering::Relaxed))
@@ -99,12 +103,25 @@ impl FeedServer {
                 [view.size.0, view.state.head().accepted_at.0].map(u64::to_be_bytes).concat().into()
             }
             Request::BackedUp => {
-                self.backed_up_at.store(SystemEnvironment.now().0, Ordering::Relaxed);
+                self.note_backup().await?;
                 Bytes::new()
             }
         };
 
         Ok(response)
+    }
+
+    /// A time that cannot be stored fails no backup: a full disk is a good reason to make one.
+    async fn note_backup(&self) -> Result<(), ReadError> {
+        let now = SystemEnvironment.now();
+        self.backed_up_at.store(now.0, Ordering::Relaxed);
+
+        let write =
+            move |core: &Member| Ok(last_backup::write(core.space.disk(), core.space.data_dir(), now));
+        if let Err(error) = self.read(write).await? {
+            tracing::warn!(%error, "cannot store the time of the last backup");
+        }
+        Ok(())
     }
 
     async fn read<T: Send + 'static>(

@@ -12,6 +12,7 @@ use openraft::AsyncRuntime;
 
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
+use crate::lasting_alarm::LastingAlarm;
 use crate::peers::peer_clocks::{ClockSample, signed};
 use crate::peers::peer_messages::Kind;
 use crate::peers::transport::Lane;
@@ -23,24 +24,20 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Polls until the node stops. A node whose clock is wrong does not campaign, and transfers leadership.
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
-    let mut was_off = false;
-    let mut was_ahead = false;
+    let mut unsynced_alarm = LastingAlarm::new(AlarmCode::ClockUnsynced);
+    let mut ahead_alarm = LastingAlarm::new(AlarmCode::LedgerAhead);
+
     while !core.lifecycle.has_stopped() {
         poll(&core).await;
 
         let off = core.time.unsynced_ms();
         core.voting.abstain(Abstention::Clock, off.is_some());
-        if let Some(ahead) = off {
-            if !was_off {
-                core.lifecycle.alarm(
-                    AlarmCode::ClockUnsynced,
-                    format!(
-                        "this node's clock is {}; it will not lead until its time source is fixed",
-                        off_by(ahead)
-                    ),
-                );
-            }
+        let describe = |ahead| {
+            format!("this node's clock is {}; it will not lead until its time source is fixed", off_by(ahead))
+        };
+        unsynced_alarm.update(&core.lifecycle, off.map(describe));
 
+        if let Some(ahead) = off {
             // Choose only a healthy peer. Two members that disagree each take the other's clock for right,
             // and would pass leadership back and forth indefinitely.
             let peers = core.membership.peers();
@@ -53,13 +50,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
                 drop(core.raft.trigger().transfer_leader(peer.0).await);
             }
         }
-        was_off = off.is_some();
 
-        let ahead = core.time.ledger_ahead();
-        if let (Some(ahead), false) = (&ahead, was_ahead) {
-            core.lifecycle.alarm(AlarmCode::LedgerAhead, ahead.clone());
-        }
-        was_ahead = ahead.is_some();
+        ahead_alarm.update(&core.lifecycle, core.time.ledger_ahead());
 
         R::Runtime::sleep(POLL_INTERVAL).await;
     }

@@ -8,6 +8,7 @@ use openraft::AsyncRuntime;
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
 use crate::health::quorum;
+use crate::lasting_alarm::LastingAlarm;
 use crate::log::type_config::RaftLogId;
 use crate::peers::capacity::ONLY_URGENT;
 use crate::shared::core::Core;
@@ -76,15 +77,8 @@ struct Flush {
 pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut watched = None::<Flush>;
     let mut slow_at = None;
-    let mut were_peers_full = false;
-    let mut was_too_slow = false;
-
-    let alarm_if_new = |code: AlarmCode, why: Option<String>, was: &mut bool| {
-        let is_new = !std::mem::replace(was, why.is_some());
-        if let Some(why) = why.filter(|_| is_new) {
-            core.lifecycle.alarm(code, why);
-        }
-    };
+    let mut peers_full_alarm = LastingAlarm::new(AlarmCode::StorageFull);
+    let mut slow_vote_alarm = LastingAlarm::new(AlarmCode::SlowVote);
 
     while !core.lifecycle.has_stopped() {
         let due = core.time.uptime.elapsed() + POLL_INTERVAL;
@@ -95,8 +89,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
             flush.seen_at += core.time.uptime.elapsed().saturating_sub(due);
         }
 
-        alarm_if_new(AlarmCode::StorageFull, flow_control::peer_disks_full(&core), &mut were_peers_full);
-        alarm_if_new(AlarmCode::SlowVote, too_slow_to_elect(&core), &mut was_too_slow);
+        peers_full_alarm.update(&core.lifecycle, flow_control::peer_disks_full(&core));
+        slow_vote_alarm.update(&core.lifecycle, too_slow_to_elect(&core));
         step_down_if_full(&core).await;
 
         let number = core.gauges.flush_under_way();

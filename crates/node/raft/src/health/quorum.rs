@@ -22,6 +22,7 @@ use openraft::{AsyncRuntime, Instant as _};
 
 use crate::alarm::AlarmCode;
 use crate::environment::Environment;
+use crate::lasting_alarm::LastingAlarm;
 use crate::messages::ApplyCommand;
 use crate::peers::capacity::ONLY_URGENT;
 use crate::peers::health_reports::{HealthReport, PeerReports};
@@ -66,7 +67,8 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
     let mut polled = BTreeSet::new();
     let mut progress = CommitProgress { committed: None, at_ms: core.time.uptime.now_ms() };
     let mut was_lost = false;
-    let mut was_unreached = false;
+    let mut lost_alarm = LastingAlarm::new(AlarmCode::QuorumLost);
+    let mut unreached_alarm = LastingAlarm::new(AlarmCode::NotReached);
     let mut stepped_down_ms = 0;
     let mut polled_at = core.time.uptime.elapsed();
     let mut leader = None;
@@ -93,25 +95,13 @@ pub(crate) async fn run<R: Environment>(core: Arc<Core<R>>) {
         update_written_at(&core, &mut progress);
         let lost = core.quorum_lost();
         has_taken_part |= lost.is_none() && core.tail.last().is_some();
-        match &lost {
-            Some(lost) if !was_lost => {
-                if has_taken_part {
-                    core.lifecycle.alarm(AlarmCode::QuorumLost, lost.to_string());
-                }
-                if core.lifecycle.is_recovering() {
-                    core.workers.apply.send(ApplyCommand::KnownCommitted).ok();
-                }
-            }
-            None if was_lost => tracing::info!("quorum is restored"),
-            _ => {}
+        lost_alarm.update(&core.lifecycle, lost.as_ref().filter(|_| has_taken_part).map(ToString::to_string));
+        if lost.is_some() && !was_lost && core.lifecycle.is_recovering() {
+            core.workers.apply.send(ApplyCommand::KnownCommitted).ok();
         }
         was_lost = lost.is_some();
 
-        let unreached = unreached(&core);
-        if let (Some(unreached), false) = (&unreached, was_unreached) {
-            core.lifecycle.alarm(AlarmCode::NotReached, unreached.clone());
-        }
-        was_unreached = unreached.is_some();
+        unreached_alarm.update(&core.lifecycle, unreached(&core));
 
         let is_unreachable = core.peers.is_unreachable();
         let is_halted = core.lifecycle.is_halted();

@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 
 use crate::alarm::AlarmCode;
 use crate::apply::published::Published;
+use crate::lasting_alarm::LastingAlarm;
 use crate::lifecycle::Lifecycle;
 use crate::peers::capacity::ONLY_URGENT;
 use crate::urgent::Allowances;
@@ -19,8 +20,7 @@ pub(crate) struct DiskSpace {
     reserve_bytes: u64,
     published: Published,
     lifecycle: Lifecycle,
-    /// Whether the disk was below the reserve at the last check.
-    was_full: Mutex<bool>,
+    full_alarm: Mutex<LastingAlarm>,
     pub(crate) allowances: Allowances,
 }
 
@@ -32,8 +32,13 @@ impl DiskSpace {
         published: Published,
         lifecycle: Lifecycle,
     ) -> Self {
-        let (was_full, allowances) = Default::default();
-        Self { disk, data_dir, reserve_bytes, published, lifecycle, was_full, allowances }
+        let full_alarm = Mutex::new(LastingAlarm::new(AlarmCode::StorageFull));
+        let allowances = Allowances::default();
+        Self { disk, data_dir, reserve_bytes, published, lifecycle, full_alarm, allowances }
+    }
+
+    pub(crate) fn disk(&self) -> &dyn Disk {
+        &*self.disk
     }
 
     pub(crate) fn data_dir(&self) -> &Path {
@@ -78,20 +83,15 @@ impl DiskSpace {
     pub(crate) fn available_bytes(&self) -> u64 {
         let available = self.disk.available_bytes(&self.data_dir).unwrap_or(0);
         let reserve = self.reserve_bytes();
-        let is_full = available < reserve;
-
-        // Held while the alarm is raised, so that no other thread reports a full disk before it is listed.
-        let mut was_full = self.was_full.lock();
-        if is_full && !*was_full {
-            self.lifecycle.alarm(
-                AlarmCode::StorageFull,
-                format!(
-                    "less than {reserve} bytes are free; writes are refused if a majority is in this state; \
+        let cause = (available < reserve).then(|| {
+            format!(
+                "less than {reserve} bytes are free; writes are refused if a majority is in this state; \
                  votes and reads continue until the disk is full"
-                ),
-            );
-        }
-        *was_full = is_full;
+            )
+        });
+
+        // Locked while the alarm is raised, so that no other thread reports a full disk before it is listed.
+        self.full_alarm.lock().update(&self.lifecycle, cause);
 
         available
     }

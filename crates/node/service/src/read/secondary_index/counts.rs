@@ -19,7 +19,7 @@ pub(crate) struct Counts {
     pub(crate) flagged: u64,
     /// All leaves and flagged ones, by days since 1970.
     pub(crate) days: BTreeMap<u64, [u64; 2]>,
-    /// When the last anchor record was accepted. It is not stored, so it is 0 after a start.
+    /// When the last anchor record was accepted. A watermark stores it after the encoded counts.
     pub(crate) anchored_at_ms: u64,
 }
 

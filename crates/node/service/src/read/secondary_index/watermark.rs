@@ -46,7 +46,9 @@ impl Watermark {
         let size = u64::from_be_bytes(key.try_into().ok()?);
         let mut reader = Reader::new(value);
         let root = Hash(reader.array().ok()?);
-        let counts = Counts::read(&mut reader).ok()?;
+        let mut counts = Counts::read(&mut reader).ok()?;
+        // A watermark of 0.6.0 or earlier ends here.
+        counts.anchored_at_ms = reader.u64().unwrap_or_default();
 
         let is_whole = reader.end().is_ok() && size > 0 && counts.total() == size;
         is_whole.then_some(Self { size: TreeSize(size), root, counts })
@@ -66,6 +68,7 @@ impl Watermark {
 
         let mut value = self.root.0.to_vec();
         self.counts.encode(&mut value);
+        value.extend(self.counts.anchored_at_ms.to_be_bytes());
         database.insert(&tree_name(tree), &self.size.0.to_be_bytes(), &value)?;
         database.flush()
     }
