@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>example.muniment</groupId>
   <artifactId>muniment-parent</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <packaging>pom</packaging>
   <description>Java libraries for Muniment, a replicated, tamper-evident audit log.</description>
 

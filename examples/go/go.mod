@@ -2,7 +2,7 @@ module muniment.example/examples/go
 
 go 1.27.0
 
-require muniment.example/muniment v0.6.0
+require muniment.example/muniment v0.7.0
 
 require (
 	filippo.io/edwards25519 v1.2.0 // indirect

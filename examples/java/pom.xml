@@ -29,7 +29,7 @@
     <dependency>
       <groupId>example.muniment</groupId>
       <artifactId>muniment-client</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

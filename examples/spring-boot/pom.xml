@@ -35,7 +35,7 @@
     <dependency>
       <groupId>example.muniment</groupId>
       <artifactId>muniment-spring-boot-starter</artifactId>
-      <version>0.6.0</version>
+      <version>0.7.0</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>

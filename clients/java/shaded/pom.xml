@@ -6,7 +6,7 @@
   <parent>
     <groupId>example.muniment</groupId>
     <artifactId>muniment-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>muniment-client-shaded</artifactId>
   <description>The client and the verifier, with private copies of every dependency but SLF4J.</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>example.muniment</groupId>
     <artifactId>muniment-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>muniment-spring-boot-starter</artifactId>
   <description>A client, an outbox and its relay for Spring Boot 3.5 and later.</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>example.muniment</groupId>
     <artifactId>muniment-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>muniment-tests</artifactId>
   <description>Tests of the public API against real processes. Not published.</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>example.muniment</groupId>
     <artifactId>muniment-parent</artifactId>
-    <version>0.6.0</version>
+    <version>0.7.0</version>
   </parent>
   <artifactId>muniment-verifier</artifactId>
   <description>Verifies receipts and proofs offline. No gRPC.</description>

@@ -28,10 +28,10 @@ components:
 images:
   - name: muniment
     newName: registry.example/muniment # your registry
-    newTag: 0.6.0
+    newTag: 0.7.0
   - name: muniment-jobs # for `offsite`
     newName: registry.example/muniment-jobs
-    newTag: 0.6.0
+    newTag: 0.7.0
   - name: oauth2-proxy # for `console`
     newName: registry.example/oauth2-proxy
     newTag: v7.15.3

@@ -11,7 +11,7 @@ resources:
 components:
   - ../../components/networkpolicy
 images:
-  - { name: muniment, newName: localhost/muniment, newTag: 0.6.0 }
+  - { name: muniment, newName: localhost/muniment, newTag: 0.7.0 }
 configMapGenerator:
   - name: muniment-settings
     behavior: merge

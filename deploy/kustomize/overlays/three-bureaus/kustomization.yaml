@@ -8,4 +8,4 @@ resources:
 images:
   - name: muniment
     newName: localhost/muniment
-    newTag: 0.6.0
+    newTag: 0.7.0
