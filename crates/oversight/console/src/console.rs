@@ -16,6 +16,7 @@ mod other_change;
 mod pending;
 pub(crate) mod person;
 pub(crate) mod prepare;
+mod read_log;
 mod requests;
 mod room;
 pub(crate) mod second_person;

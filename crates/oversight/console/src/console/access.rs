@@ -18,7 +18,7 @@ use serde::Serialize;
 use super::limits::{BODY_BYTES_MAX, Limits, Rate};
 use super::room::Room;
 use super::settings::{Rights, Role, Settings, is_subject};
-use super::{Console, Login, beyond_certificate};
+use super::{Console, Login, beyond_certificate, read_log};
 use crate::failure::{Code, Failure, FailureClass, Problem};
 
 const USER: &str = "x-forwarded-user";
@@ -28,7 +28,7 @@ const DEMO: &str = "demo";
 /// How much of a header a refusal quotes.
 const QUOTED_CHARS_MAX: usize = 100;
 /// The routes that the log names. Any other path is the caller's text.
-const LOGGED: [&str; 25] = [
+const LOGGED: [&str; 26] = [
     "context",
     "prepare/reply",
     "prepare/reply-all",
@@ -52,11 +52,13 @@ const LOGGED: [&str; 25] = [
     "confirm",
     "pending",
     "discard",
+    "dismiss",
     "export",
     "person",
 ];
 /// The routes with the lower rate.
-const WRITES: [&str; 5] = ["/api/prepare/", "/api/confirm", "/api/discard", "/api/export", "/api/person"];
+const WRITES: [&str; 6] =
+    ["/api/prepare/", "/api/confirm", "/api/discard", "/api/dismiss", "/api/export", "/api/person"];
 /// The routes that can read any number of records.
 const REPORTS: [&str; 10] = [
     "/api/reconcile",
@@ -186,7 +188,7 @@ fn listed(file: &Path, subject: &str, headers: &HeaderMap) -> Result<(Staff, Opt
     Ok((Staff { subject: subject.to_owned(), roles, demo: false }, acts_for))
 }
 
-/// Refuses a request or passes it on, and logs what fails.
+/// Refuses a request or passes it on, and logs what is read and what fails.
 pub(super) async fn admit(State(entrance): State<Arc<Entrance>>, request: Request, next: Next) -> Response {
     let subject = match *entrance.whole.login {
         Login::Proxy(_) => only(request.headers(), USER).filter(|user| is_subject(user)),
@@ -213,7 +215,8 @@ async fn call(entrance: &Entrance, subject: &str, request: Request, next: Next) 
     let identified = entrance.identify(subject, &head.headers);
 
     let path = head.uri.path();
-    let rate = if WRITES.iter().any(|write| path.starts_with(write)) { Rate::WRITES } else { Rate::READS };
+    let is_write = WRITES.iter().any(|write| path.starts_with(write));
+    let rate = if is_write { Rate::WRITES } else { Rate::READS };
     let is_report = REPORTS.contains(&path);
     let stated_bytes = body.size_hint().exact().and_then(|bytes| usize::try_from(bytes).ok());
     let body_bytes = stated_bytes.map_or(BODY_BYTES_MAX, |bytes| bytes.min(BODY_BYTES_MAX));
@@ -241,7 +244,13 @@ async fn call(entrance: &Entrance, subject: &str, request: Request, next: Next) 
 
     let body = to_bytes(body, BODY_BYTES_MAX).await.map_err(|_| too_large())?;
     let turn = room.take_turn(&entrance.room, is_report).await?;
-    let response = next.run(Request::from_parts(head, Body::from(body))).await;
+    let uri = head.uri.clone();
+    let response = next.run(Request::from_parts(head, Body::from(body.clone()))).await;
+
+    // Confirmations, exports and lookups of a person have lines of their own.
+    if response.status().is_success() && !is_write {
+        log_read(entrance, subject, uri.path(), &body);
+    }
     Ok(turn.end_with(response))
 }
 
@@ -262,6 +271,13 @@ async fn discard(body: Body) -> Result<(), Failure> {
 fn too_large() -> Failure {
     let what = format!("a request has at most {BODY_BYTES_MAX} bytes");
     Failure::new(StatusCode::PAYLOAD_TOO_LARGE, FailureClass::Request, what)
+}
+
+/// The call has succeeded, so its path is a route and no text of the caller's.
+fn log_read(entrance: &Entrance, subject: &str, path: &str, request: &[u8]) {
+    let route = path.trim_start_matches("/api/");
+    let tag = entrance.whole.logged(subject);
+    tracing::info!(%tag, route, of = %read_log::describe(route, request), "read");
 }
 
 fn log(entrance: &Entrance, subject: &str, route: &str, problem: &Problem) {
