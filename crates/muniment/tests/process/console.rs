@@ -12,6 +12,7 @@ mod second_person;
 mod server;
 mod sharing;
 mod store;
+mod waiting_writes;
 
 use std::fs;
 use std::io::Write as _;
@@ -130,7 +131,9 @@ fn each_route_needs_its_role_and_its_own_page() {
         }
         assert_eq!(console.call(role, "Submit", &json!({})).why(), "not_found");
     }
-    for route in READS.into_iter().chain(WRITES.map(|it| it.0)).chain(["confirm", "discard", "pending"]) {
+    for route in
+        READS.into_iter().chain(WRITES.map(|it| it.0)).chain(["confirm", "discard", "dismiss", "pending"])
+    {
         let refused = console.call("stranger", route, &json!({})).json();
         assert_eq!(
             (&refused["class"], &refused["subject"]),

@@ -44,6 +44,7 @@ use self::access::Entrance;
 pub(crate) use self::access::Staff;
 pub use self::actor::{Trace, who};
 use self::pending::PendingWrites;
+pub(crate) use self::pending::WriteEnding;
 use self::prepare::route;
 pub use self::settings::Settings;
 pub use self::socket::ping;
@@ -76,7 +77,7 @@ struct Console {
     bureau: BureauNumber,
     login: Arc<Login>,
     exports: Arc<Semaphore>,
-    /// Held while a pending write is added, recorded or discarded.
+    /// Held from reading a pending write's state until its next state is stored.
     pending_turn: Arc<Mutex<()>>,
 }
 
@@ -120,7 +121,8 @@ impl Console {
             .route("/api/export", post(export::export))
             .route("/api/pending", post(second_person::list))
             .route("/api/prepare/second-confirmation", post(second_person::review))
-            .route("/api/discard", post(second_person::discard));
+            .route("/api/discard", post(second_person::discard))
+            .route("/api/dismiss", post(second_person::dismiss));
 
         let entrance = Arc::new(Entrance::new(console));
         Ok(api::routes()?.merge(writes).layer(from_fn_with_state(entrance, access::admit)))

@@ -9,6 +9,7 @@ use muniment_io::{UsageError, console};
 use serde::Serialize;
 
 use crate::Error;
+use crate::console::WriteEnding;
 
 /// Nodes and drafts refuse a scope with the same reason as a role or a bureau. Only these words tell them apart.
 fn is_about_scope(refusal: &str) -> bool {
@@ -116,6 +117,10 @@ pub(crate) struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
     pub(crate) changed_by: Option<u64>,
+    /// What has become of a write that no longer waits for a second person.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    pub(crate) ending: Option<WriteEnding>,
     /// Only for an unlisted person, who needs it to be listed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, ts(optional))]
@@ -149,6 +154,7 @@ impl Failure {
             leaves: Vec::new(),
             recorded: None,
             changed_by: None,
+            ending: None,
             subject: None,
             progress: None,
         }))

@@ -40,7 +40,8 @@
 //! - Confirming a write cancels the other prepared writes about the same leaves.
 //! - A reply or a closing is refused if the ledger has received another about the same leaves since the review.
 //!
-//! A bureau can require a second person for its grants (`console/second_person.rs`).
+//! A bureau can require a second person for its grants (`console/second_person.rs`). Such a write has one stored state,
+//! which answers every retry.
 //!
 //! The console does not decide what lies in a department's scope. It states the person's scope in each call, and the
 //! node filters. Only `access::admit` has the whole bureau's connections and store, so no route can skip that.

@@ -1,7 +1,7 @@
 //! Consequences of a draft that its author may not expect.
 
 use muniment_core::LeafIndex;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// One consequence.
 #[derive(Clone, Debug)]
@@ -15,7 +15,7 @@ pub struct Warning {
 }
 
 /// The name of a [`Warning`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum WarningCode {

@@ -242,7 +242,8 @@ impl Scene {
             ("prepare/confirm-recall", json!({"recall": self.recall, "digest": vec![7; 32]}), Writes),
             ("pending", json!({}), Private(MARK)),
             ("prepare/second-confirmation", pending.clone(), Writes),
-            ("discard", pending, Writes),
+            ("discard", pending.clone(), Writes),
+            ("dismiss", pending, Nobody),
             ("confirm", self.hefei.prepare("health", "suspend", &stop), Writes),
         ]
     }

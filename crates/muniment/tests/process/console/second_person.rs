@@ -9,12 +9,12 @@ use crate::invariants::list;
 use crate::ledger::now_ms;
 use crate::samples::with;
 
-const DATA_SET: &str = "dataset:births";
-const FIRST: &str = "approver";
-const SECOND: &str = "second";
+pub(super) const DATA_SET: &str = "dataset:births";
+pub(super) const FIRST: &str = "approver";
+pub(super) const SECOND: &str = "second";
 
 /// A console with two approvers, and the leaf of its entry.
-fn start(bureaus: &Bureaus, required: &str) -> (Console, u64) {
+pub(super) fn start(bureaus: &Bureaus, required: &str) -> (Console, u64) {
     let console = Console::start_as(bureaus, "hefei", "clerk", "");
     console.edit(
         "[staff]",
@@ -25,18 +25,19 @@ fn start(bureaus: &Bureaus, required: &str) -> (Console, u64) {
     (console, entry)
 }
 
-fn grant(seen: u64, purpose: &str) -> Value {
+pub(super) fn grant(seen: u64, purpose: &str) -> Value {
     json!({"data_set": DATA_SET, "seen": seen, "grantee": "bozhou", "terms": {"purposes": [purpose]}})
 }
 
-fn pending(console: &Console, person: &str) -> Vec<Value> {
+pub(super) fn pending(console: &Console, person: &str) -> Vec<Value> {
     let all = console.call(person, "pending", &json!({})).ok();
-    list(&all).iter().map(|pending| json!({"pending": pending["id"]})).collect()
+    let waiting = list(&all).iter().filter(|pending| pending["ending"].is_null());
+    waiting.map(|pending| json!({"pending": pending["id"]})).collect()
 }
 
 /// Makes a write wait, and returns the request that names it.
 #[track_caller]
-fn hold(console: &Console, route: &str, request: &Value) -> Value {
+pub(super) fn hold(console: &Console, route: &str, request: &Value) -> Value {
     let confirmed = console.call(FIRST, "confirm", &console.prepare(FIRST, route, request)).ok();
     assert_eq!(confirmed, json!({"leaves": [], "waits": true}));
     pending(console, FIRST).pop().unwrap()
@@ -71,8 +72,9 @@ fn another_approver_records_a_grant_once_and_both_can_be_found() {
     let [one, other] =
         std::thread::scope(|scope| [(); 2].map(|()| scope.spawn(confirm)).map(|call| call.join().unwrap()));
     assert_eq!(one, other);
-    assert_eq!(console.call(SECOND, "confirm", &rival).why(), "not_pending");
-    assert_eq!(console.call(FIRST, "confirm", &first).why(), "changed");
+    let by_other_review = with(one.clone(), json!({"second_person": subject(SECOND)}));
+    assert_eq!(console.call(SECOND, "confirm", &rival).ok(), by_other_review);
+    assert_eq!(console.call(FIRST, "confirm", &first).ok(), by_other_review);
     assert!(pending(&console, SECOND).is_empty());
 
     let [_, granted] = &written(&bureaus, "hefei")[..] else { panic!("not one grant") };
@@ -105,9 +107,9 @@ fn a_change_in_between_stops_it_and_a_suspension_does_not_wait() {
     let suspension = console.write("grantor", "suspend", &json!({"grant": leaf, "text": "A leak"}));
 
     assert_eq!(console.call(SECOND, "confirm", &reviewed).json()["changed_by"], suspension);
-    assert_eq!(console.refusal(SECOND, "second-confirmation", &amending), "changed");
+    assert_eq!(console.refusal(SECOND, "second-confirmation", &amending), "not_pending");
     assert_eq!(console.call("grantor", "discard", &amending).why(), "not_pending");
-    console.call(FIRST, "discard", &amending).ok();
+    assert_eq!(console.call(FIRST, "discard", &amending).ok()["state"], "outdated");
 
     let granting = hold(&console, "grant", &grant(entry, "study"));
     let reviewed = console.prepare(SECOND, "second-confirmation", &granting);
@@ -115,7 +117,6 @@ fn a_change_in_between_stops_it_and_a_suspension_does_not_wait() {
     let updated = console.write(FIRST, "update-entry", &update);
 
     assert_eq!(console.call(SECOND, "confirm", &reviewed).json()["changed_by"], updated);
-    console.call(SECOND, "discard", &granting).ok();
     assert!(pending(&console, FIRST).is_empty());
     assert_eq!(written(&bureaus, "hefei").len(), 4);
 }

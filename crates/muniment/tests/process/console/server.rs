@@ -111,22 +111,26 @@ impl Console {
         let settings = "contexts = 'contexts.toml'\ncontext = 'console'\nsocket = 'socket'\nkeys = 'keys'\n\
             address = 'https://console.example'\n[staff]\n";
         fs::write(dir.join("console.toml"), format!("{settings}{}", staff.concat())).unwrap();
-        Self::run(bureaus, code, options)
+        Self::run(bureaus, code, options, &[])
     }
 
     /// Kills it, and starts it with the same settings.
     pub(super) fn restart(self, bureaus: &Bureaus, code: &str) -> Self {
-        drop(self);
-        Self::run(bureaus, code, "")
+        self.restart_with(bureaus, code, &[])
     }
 
-    fn run(bureaus: &Bureaus, code: &str, options: &str) -> Self {
+    pub(super) fn restart_with(self, bureaus: &Bureaus, code: &str, environment: &[(&str, &str)]) -> Self {
+        drop(self);
+        Self::run(bureaus, code, "", environment)
+    }
+
+    fn run(bureaus: &Bureaus, code: &str, options: &str, environment: &[(&str, &str)]) -> Self {
         let dir = bureaus.at(&format!("{code}/console"));
         let mut serve = bureaus.shell(
             code,
             &format!("exec muniment --deadline 15 explore --serve $CODE/console/console.toml {options}"),
         );
-        serve.env("XDG_STATE_HOME", dir.join("state"));
+        serve.env("XDG_STATE_HOME", dir.join("state")).envs(environment.iter().copied());
         let (process, line) = start_server(serve.stderr(File::create(dir.join("log")).unwrap()));
         let console = Self { dir, _process: process };
         assert!(line.starts_with("listening on"), "{}", console.log());

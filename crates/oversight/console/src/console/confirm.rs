@@ -35,12 +35,21 @@ pub(crate) struct ConfirmedJson {
     leaves: Vec<u64>,
     /// Whether nothing is recorded until a second person confirms it.
     waits: bool,
+    /// The second person's subject, if the record is from another review than this one, and so has later times.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, ts(optional))]
+    second_person: Option<String>,
 }
 
 /// What a confirmation has achieved.
 pub(super) enum Confirmed {
     Recorded(Vec<u64>),
     Waits,
+    /// The write has waited, and a second person's confirmation other than this one has recorded it.
+    RecordedAfterOtherReview {
+        leaf: u64,
+        second_person: String,
+    },
 }
 
 pub(super) async fn confirm(
@@ -56,8 +65,11 @@ pub(super) async fn confirm(
     // In a task of its own, a write is finished and logged even if the browser goes away.
     let written = tokio::spawn(record_and_log(console, staff, write)).await;
     respond(&match written.map_err(|error| Failure::from(error).with_recorded(Recorded::Unknown))?? {
-        Confirmed::Recorded(leaves) => ConfirmedJson { leaves, waits: false },
-        Confirmed::Waits => ConfirmedJson { leaves: Vec::new(), waits: true },
+        Confirmed::Recorded(leaves) => ConfirmedJson { leaves, waits: false, second_person: None },
+        Confirmed::Waits => ConfirmedJson { leaves: Vec::new(), waits: true, second_person: None },
+        Confirmed::RecordedAfterOtherReview { leaf, second_person } => {
+            ConfirmedJson { leaves: vec![leaf], waits: false, second_person: Some(second_person) }
+        }
     })
 }
 
@@ -69,6 +81,9 @@ async fn record_and_log(console: Arc<Console>, staff: Staff, write: Write) -> Re
     match &result {
         Ok(Confirmed::Recorded(leaves)) => tracing::info!(%tag, route, ?leaves, "recorded"),
         Ok(Confirmed::Waits) => tracing::info!(%tag, route, "waits for a second person"),
+        Ok(Confirmed::RecordedAfterOtherReview { leaf, .. }) => {
+            tracing::info!(%tag, route, leaf, "in the ledger already")
+        }
         Err(Failure(problem)) if matches!(problem.recorded, Some(Recorded::Unknown | Recorded::Partly)) => {
             tracing::warn!(%tag, route, leaves = ?problem.leaves, "not known to be recorded in full");
         }
@@ -79,7 +94,7 @@ async fn record_and_log(console: Arc<Console>, staff: Staff, write: Write) -> Re
 
 async fn record_or_hold(console: &Console, staff: &Staff, write: &Write) -> Result<Confirmed, Failure> {
     if let Some(id) = &write.releases {
-        return Box::pin(second_person::release(console, staff, write, id)).await.map(Confirmed::Recorded);
+        return Box::pin(second_person::release(console, staff, write, id)).await;
     }
     match Box::pin(second_person::hold(console, staff, write)).await? {
         Some(confirmed) => Ok(confirmed),

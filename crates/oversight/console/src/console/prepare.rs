@@ -13,12 +13,13 @@ use muniment_findings::RefusalCode;
 use muniment_io::now;
 use muniment_reader::ReadPoint;
 use muniment_sharing::{Draft, Warning, WarningCode};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 use super::access::Staff;
 use super::actor::actor;
 use super::limits::BODY_BYTES_MAX;
+use super::second_person::{needs_two, routes_outdated_by};
 use super::settings::Role;
 use super::write::Write;
 use super::{Console, Shared};
@@ -73,10 +74,10 @@ pub(super) enum NoteCode {
     LeftOut,
 }
 
-#[derive(Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
-enum ShownWarningCode {
+pub(super) enum ShownWarningCode {
     /// The warning has only its English text.
     Unworded,
     #[serde(untagged)]
@@ -132,13 +133,24 @@ async fn prepare<A: Action>(
         return Err(too_many());
     }
 
+    let warnings = Vec::from_iter(warnings.into_iter().map(WarningJson::of));
+    let (waits, outdates) = match &records[..] {
+        [record] => (
+            Box::pin(needs_two(&console, record)).await?,
+            Box::pin(routes_outdated_by(&console, record, None)).await,
+        ),
+        _ => (false, Vec::new()),
+    };
+
     let at = now();
     let drafted_ms = records.first().and_then(|record| record.occurred_at).map_or(at.0, |time| time.from_ms);
     let tag = console.tag_for_record(&staff.subject, at)?;
     let complete = |record| Record { actor: Some(actor(tag)), occurred_at: Some(Time::at(at)), ..record };
     let batch = console.api.client.prepare_batch(records.into_iter().map(complete)).map_err(refusal)?;
 
-    let write = Write::new(A::ROLE, A::ROUTE, read_point, &batch).drafted_at(drafted_ms);
+    let write = Write::new(A::ROLE, A::ROUTE, read_point, &batch)
+        .drafted_at(drafted_ms)
+        .reviewed_as(waits, warnings.clone());
     let id = write.to_id(&console.keys()?, &staff.subject, at)?;
     if id.len() > ID_BYTES_MAX {
         return Err(too_many());
@@ -148,7 +160,8 @@ async fn prepare<A: Action>(
     respond_sorted(&PreparedJson {
         covers,
         notes: notes.map(|(code, leaves)| NoteJson { code, leaves: numbers(&leaves) }).collect(),
-        ..PreparedJson::new(id, &batch, readers, warnings)
+        waits,
+        ..PreparedJson::new(id, &batch, readers, warnings, outdates)
     })
 }
 
@@ -163,18 +176,30 @@ pub(crate) struct PreparedJson {
     readers: Readers,
     notes: Vec<NoteJson>,
     warnings: Vec<WarningJson>,
+    /// Whether its confirmation will only make it wait for a second person.
+    waits: bool,
+    /// The routes of the waiting writes that its record would make outdated.
+    outdates: Vec<String>,
 }
 
 impl PreparedJson {
     /// The review of a write about one thing.
-    pub(super) fn new(id: String, batch: &Batch, readers: Readers, warnings: Vec<Warning>) -> Self {
+    pub(super) fn new(
+        id: String,
+        batch: &Batch,
+        readers: Readers,
+        warnings: Vec<WarningJson>,
+        outdates: Vec<String>,
+    ) -> Self {
         Self {
             id,
             records: batch.records.iter().map(|record| STANDARD.encode(&record.bytes)).collect(),
             covers: 1,
             readers,
             notes: Vec::new(),
-            warnings: warnings.into_iter().map(WarningJson::of).collect(),
+            warnings,
+            waits: false,
+            outdates,
         }
     }
 }
@@ -186,16 +211,17 @@ struct NoteJson {
     leaves: Vec<u64>,
 }
 
-#[derive(Serialize)]
+/// The file of a pending write has these too.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(ts_rs::TS))]
-struct WarningJson {
-    code: ShownWarningCode,
+pub(super) struct WarningJson {
+    pub(super) code: ShownWarningCode,
     leaves: Vec<u64>,
     text: String,
 }
 
 impl WarningJson {
-    fn of(Warning { text, code, leaves }: Warning) -> Self {
+    pub(super) fn of(Warning { text, code, leaves }: Warning) -> Self {
         Self {
             code: code.map_or(ShownWarningCode::Unworded, ShownWarningCode::Worded),
             leaves: numbers(&leaves),

@@ -15,11 +15,12 @@ use muniment_core::digest::record_digest;
 use muniment_core::record::NewRecord;
 use muniment_core::tag::{Person, TagKeys};
 use muniment_core::v1::Record;
-use muniment_core::{Blind, RequestId, Suite, UnixMillis};
+use muniment_core::{Blind, LeafIndex, RequestId, Suite, UnixMillis};
 use muniment_reader::ReadPoint;
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
 
+use super::prepare::WarningJson;
 use super::settings::Role;
 use crate::Error;
 use crate::failure::{Code, Failure};
@@ -33,6 +34,12 @@ pub(super) struct Write {
     /// The time that "now" stood for in its terms.
     #[serde(default)]
     pub(super) drafted_ms: u64,
+    /// Whether its review said that it would wait for a second person.
+    #[serde(default)]
+    pub(super) waits: bool,
+    /// The warnings of that review, for the second person.
+    #[serde(default)]
+    pub(super) warnings: Vec<WarningJson>,
     /// The pending write of which it is the second confirmation.
     pub(super) releases: Option<String>,
     request_id: [u8; 16],
@@ -48,6 +55,8 @@ impl Write {
             route: route.to_owned(),
             read_point,
             drafted_ms: 0,
+            waits: false,
+            warnings: Vec::new(),
             releases: None,
             request_id: read_point.condition(batch.request_id).0,
             records: batch.records.iter().map(|record| (record.blind.0, record.bytes.to_vec())).collect(),
@@ -58,8 +67,17 @@ impl Write {
         Self { drafted_ms, ..self }
     }
 
+    pub(super) fn reviewed_as(self, waits: bool, warnings: Vec<WarningJson>) -> Self {
+        Self { waits, warnings, ..self }
+    }
+
     pub(super) fn releasing(self, pending: String) -> Self {
         Self { releases: Some(pending), ..self }
+    }
+
+    /// Whether a leaf was in the ledger at the review.
+    pub(super) fn has_seen(&self, leaf: LeafIndex) -> bool {
+        self.read_point.after(leaf) == self.read_point
     }
 
     pub(super) fn batch(&self, suite: Suite) -> Batch {
