@@ -329,27 +329,3 @@ export const WRITE_TEXT = table(
       "工作台报告已写入，但实际写入的可能是其他内容，也可能并未写入。请勿重复写入，并立即告知管理员。",
   },
 );
-
-export const PENDING_TEXT = table(
-  {
-    title: "Waiting for a second person",
-    preparedBy: "Prepared by",
-    preparedByYou: "Prepared by you",
-    startsLater: "A start that has passed while this waited moves to the time of the second review.",
-    review: "Review and confirm",
-    discard: "Discard",
-    waits: "Nothing is recorded yet",
-    waitsDetail:
-      "A second approver must confirm this. Until then it is in the Inbox, where you can discard it.",
-  },
-  {
-    title: "等待复核",
-    preparedBy: "经办人",
-    preparedByYou: "由您经办",
-    startsLater: "等待期间已过的起始时间，将顺延至复核时。",
-    review: "复核",
-    discard: "作废",
-    waits: "尚未写入任何记录",
-    waitsDetail: "此事项须由另一名审批员复核。复核前它列在待办中，您可以在那里将其作废。",
-  },
-);

@@ -6,7 +6,7 @@ import type { Page } from "@playwright/test";
 
 import type { Case, Review } from "../../src/app/generated/json";
 import { audit } from "../support/audit";
-import { deploy, HAS_LOGIN } from "../support/console";
+import { deploy, HAS_LOGIN, logIn } from "../support/console";
 import type { Deployment } from "../support/console";
 import { goTo, link } from "../support/office";
 import { muniment } from "../support/programs";
@@ -18,12 +18,6 @@ import { test as base, card, expect, fact } from "./fixtures";
 interface Office extends Deployment {
   readonly ledger: DevLedger;
   readonly subject: string;
-}
-
-async function logIn(page: Page, { provider }: Deployment, user = "li"): Promise<void> {
-  await page.getByLabel("User").fill(user);
-  await page.getByLabel("Password").fill(provider.password);
-  await button(page, "Log in").click();
 }
 
 const test = base.extend<{ office: Office }>({

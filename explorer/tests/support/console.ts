@@ -5,11 +5,14 @@ import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 
+import type { Page } from "@playwright/test";
+
 import { serve } from "./ports";
 import type { Server } from "./ports";
-import { start } from "./programs";
+import { movedClock, start } from "./programs";
 import type { DevLedger, Running } from "./programs";
 import { Provider } from "./provider";
+import { button } from "./writes";
 
 const { MUNIMENT_OAUTH2_PROXY: PROXY = "", MUNIMENT_GLEWLWYD: GLEWLWYD = "" } = process.env;
 const PROXY_SETTINGS = fileURLToPath(new URL("../../../deploy/console/oauth2-proxy.toml", import.meta.url));
@@ -19,11 +22,20 @@ export const HAS_LOGIN = Boolean(PROXY && GLEWLWYD);
 export interface Deployment {
   readonly provider: Provider;
   readonly proxy: Server;
+  /** The console as it was first started. */
   readonly program: Running;
   readonly settingsFile: string;
-  /** Replaces the list of staff: each subject's roles. */
-  readonly list: (staff: Record<string, string[]>) => Promise<void>;
+  /** Replaces the list of staff: each subject's roles. `settings` are further lines of the file. */
+  readonly list: (staff: Record<string, string[]>, settings?: string[]) => Promise<void>;
+  /** Kills the console and starts it again, with a clock that is moved by an offset such as `+3m`, if given. */
+  readonly restart: (clockOffset?: string) => Promise<void>;
   readonly stop: () => Promise<void>;
+}
+
+export async function logIn(page: Page, { provider }: Deployment, user = "li"): Promise<void> {
+  await page.getByLabel("User").fill(user);
+  await page.getByLabel("Password").fill(provider.password);
+  await button(page, "Log in").click();
 }
 
 function startProxy(provider: Provider, socket: string): Promise<Server> {
@@ -61,13 +73,14 @@ export async function deploy(ledger: DevLedger, context: string): Promise<Deploy
   const lastYear = String(new Date().getFullYear() - 1);
   await ledger.run(context, "tag", "keys", join(ledger.dir, "console-keys"), "--from", lastYear);
   await writeClerkContexts(ledger);
-  const list = async (staff: Record<string, string[]>): Promise<void> => {
+  const list = async (staff: Record<string, string[]>, settings: string[] = []): Promise<void> => {
     const lines = [
       'contexts = "ledger/clerks.toml"',
       `context = "${context}"`,
       'socket = "console.sock"',
       `address = "${proxy.origin}"`,
       'keys = "console-keys"',
+      ...settings,
       "[staff]",
       ...Object.entries(staff).map(([subject, roles]) => `"${subject}" = ${JSON.stringify(roles)}`),
     ];
@@ -78,8 +91,15 @@ export async function deploy(ledger: DevLedger, context: string): Promise<Deploy
   await list({});
   const args = ["--deadline", "120", "explore", "--serve", settingsFile];
   const program = await start("muniment", args, /listening on/);
-  const stop = async (): Promise<void> => {
-    await Promise.all([program, proxy, provider.server].map((each) => each.stop()));
+
+  let running = program;
+  const restart = async (clockOffset?: string): Promise<void> => {
+    await running.stop();
+    const clock = clockOffset ? await movedClock(clockOffset) : [];
+    running = await start("env", [...clock, "muniment", ...args], /listening on/);
   };
-  return { provider, proxy, program, settingsFile, list, stop };
+  const stop = async (): Promise<void> => {
+    await Promise.all([running, proxy, provider.server].map((each) => each.stop()));
+  };
+  return { provider, proxy, program, settingsFile, list, restart, stop };
 }

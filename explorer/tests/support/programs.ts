@@ -48,6 +48,13 @@ export async function muniment(...args: string[]): Promise<string> {
   return (await promisify(execFile)("muniment", args, { env, maxBuffer: 2 ** 28 })).stdout;
 }
 
+/** The arguments of `env` that move a program's clock by an offset such as `+3d`. It needs libfaketime. */
+export async function movedClock(offset: string): Promise<string[]> {
+  // `faketime` would run the program as its child, which stopping it would leave behind.
+  const { stdout } = await promisify(execFile)("faketime", ["-m", "-f", "+0d", "printenv", "LD_PRELOAD"]);
+  return [`LD_PRELOAD=${stdout.trim()}`, `FAKETIME=${offset}`, "FAKETIME_DONT_FAKE_MONOTONIC=1"];
+}
+
 export interface Explorer {
   readonly origin: string;
   readonly token: string;
@@ -119,12 +126,8 @@ export class DevLedger {
 
   /** An explorer whose clock is some days ahead. It needs libfaketime. */
   async exploreLater(context: string, days: number): Promise<Explorer> {
-    // `faketime` would run the program as its child, which stopping it would leave behind.
-    const { stdout } = await promisify(execFile)("faketime", ["-m", "-f", "+0d", "printenv", "LD_PRELOAD"]);
-    const clock = [`LD_PRELOAD=${stdout.trim()}`, `FAKETIME=+${days}d`, "FAKETIME_DONT_FAKE_MONOTONIC=1"];
-
     return this.startExplorer("env", [
-      ...clock,
+      ...(await movedClock(`+${days}d`)),
       "muniment",
       ...this.connection(context),
       "--deadline",

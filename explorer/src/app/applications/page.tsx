@@ -12,6 +12,7 @@ import { useLoad } from "../../ui/use-load";
 import { useActingBureau } from "../console/staff";
 import type { Application, Item } from "../generated/json";
 import { Loaded } from "../loaded";
+import { PendingCards } from "../pending/card";
 import { thingHref } from "../route";
 import { PartyFact, WishFacts } from "../sharing/facts";
 import { EventLine, HistoryCard } from "../sharing/history";
@@ -119,6 +120,7 @@ export function ApplicationPage({ leaf }: { leaf: number }): JSX.Element {
         {({ application, items }) =>
           application ? (
             <>
+              <PendingCards application={leaf} />
               <StateCard of={application} items={items} />
               <HistoryCard events={application.history} />
             </>

@@ -16,6 +16,7 @@ import { useDirectory } from "../data/directory";
 import type { Entry } from "../generated/json";
 import { GrantTable } from "../grants/list";
 import { Loaded } from "../loaded";
+import { PendingCards } from "../pending/card";
 import { pageHref } from "../route";
 import { DescriptionFacts, PartyFact } from "../sharing/facts";
 import { HistoryCard } from "../sharing/history";
@@ -139,6 +140,7 @@ export function DataSetPage({ code }: { code: string }): JSX.Element {
         {(entry) => (
           <>
             {entry ? <EntryCard entry={entry} /> : <Notice tone="plain" title={text.noEntry} />}
+            <PendingCards dataSet={code} />
             <Paperwork code={code} />
             {entry && <HistoryCard events={entry.history} />}
           </>

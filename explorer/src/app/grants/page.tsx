@@ -21,6 +21,7 @@ import { useSearch } from "../data/use-search";
 import type { Event, Grant, Item } from "../generated/json";
 import { Loaded } from "../loaded";
 import { Timeline } from "../pages/timeline";
+import { PendingCards } from "../pending/card";
 import { targetHref, thingHref } from "../route";
 import { SearchOutcome } from "../search/outcome";
 import { TermsFacts } from "../sharing/facts";
@@ -148,6 +149,7 @@ export function GrantPage({ index, params }: { index: bigint; params: URLSearchP
         {({ grant, items }) =>
           grant ? (
             <>
+              <PendingCards grant={grant.leaf} />
               <StateCard grant={grant} items={items} />
               <HistoryCard events={grant.history} />
               <UsesCard index={index} isAll={params.has("uses")} />

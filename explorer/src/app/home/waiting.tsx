@@ -14,6 +14,7 @@ import type { Awaiting } from "../generated/json";
 import { Unready } from "../inbox/unready";
 import { partsOf, useWork, valueOf } from "../inbox/work";
 import type { Work } from "../inbox/work";
+import { usePending, usePendingLines } from "../pending/list";
 import { pageHref } from "../route";
 
 const SOURCES_SHOWN = 2;
@@ -92,9 +93,11 @@ export function WaitingCard({ bureau }: { bureau: number }): JSX.Element {
   const text = useText(HOME_TEXT);
   const { stale } = useLedger().context;
   const work = useWork(bureau, stale ? { unproven: "on" } : {}, 1);
-  const lines = useLines(work, bureau);
+  const pending = usePending();
+  const lines = [...usePendingLines(pending), ...useLines(work, bureau)];
 
-  const isReady = partsOf(work).every(({ state }) => state === "ready");
+  const loads = [...partsOf(work), pending];
+  const isReady = loads.every(({ state }) => state === "ready");
   const line = ({ what, due, overdue = 0, note }: Line): JSX.Element => (
     <li key={what}>
       <b>{what}</b>
@@ -110,7 +113,7 @@ export function WaitingCard({ bureau }: { bureau: number }): JSX.Element {
     <Card title={text.waiting} aside={<a href={pageHref("inbox")}>{text.toInbox}</a>}>
       {lines.length > 0 && <ul class="waits">{lines.map(line)}</ul>}
       {lines.length === 0 && isReady && <p class="empty">{text.nothingWaits}</p>}
-      <Unready loads={partsOf(work)} />
+      <Unready loads={loads} />
     </Card>
   );
 }

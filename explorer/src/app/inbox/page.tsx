@@ -15,6 +15,7 @@ import { useIsLimited } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { scopeOf } from "../findings/read";
 import { Loaded } from "../loaded";
+import { PendingCards } from "../pending/card";
 import { BasisNotice, LagNotice, WithheldNotice } from "../reports/basis";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { Option, PeriodInputs, RouteForm } from "../search/inputs";
@@ -22,7 +23,6 @@ import { IncompleteNotice } from "../sharing/inline";
 import { ChangesCard } from "./changes";
 import { INBOX_LISTED } from "./inbox";
 import { InboxList, ServedList } from "./lists";
-import { PendingCard } from "./pending";
 import { PunctualityCard } from "./punctuality";
 import { RisksCard } from "./risks";
 import { useRows } from "./rows";
@@ -97,7 +97,7 @@ function BureauInbox(props: Props): JSX.Element {
   return (
     <>
       {inbox && <LagNotice basis={inbox.basis} />}
-      {isConsole && props.canReply && <PendingCard />}
+      {isConsole && props.canReply && <PendingCards />}
       <WaitingCard work={work} {...props} />
       <RisksCard risks={valueOf(work.agenda)?.risks ?? []} />
       <PunctualityCard bureau={props.canReply ? undefined : props.bureau} />

@@ -8,6 +8,7 @@ import { callLocal } from "../data/api";
 import { FETCHED_RECEIPT_STEPS, notAsked } from "../data/ledger";
 import type { Ledger } from "../data/ledger";
 import type { Confirmed, SentPrepared } from "../generated/json";
+import { differsOnlyByReview } from "./moved-times";
 import { requestOf } from "./task";
 import type { Draft, Task } from "./task";
 
@@ -39,19 +40,30 @@ export function confirm({ id }: Prepared): Promise<Confirmed> {
   return callLocal<Confirmed>("confirm", { id }, signal);
 }
 
-/** Verifies each leaf's receipt, and that its record has exactly the bytes that were reviewed. */
+/**
+ * Verifies each leaf's receipt, and that its record has exactly the bytes that were reviewed. If a second person
+ * recorded it after another review, the times of that review may differ.
+ */
 export async function verifyRecorded(
   ledger: Ledger,
   { records }: Prepared,
-  leaves: readonly number[],
+  { leaves, second_person }: Confirmed,
 ): Promise<Leaf[]> {
-  const verifyOne = async (bytes: Uint8Array, index: number | undefined): Promise<Leaf> => {
+  const verifyOne = async (
+    reviewed: Prepared["records"][number],
+    index: number | undefined,
+  ): Promise<Leaf> => {
     if (index === undefined) notAsked("the console named no leaf for a record", FETCHED_RECEIPT_STEPS);
     const { leaf } = await ledger.receipt(BigInt(index), new AbortController().signal);
-    if (leaf.content.case !== "open" || !equal(leaf.content.value.record, bytes)) {
+
+    const isReviewed =
+      second_person === undefined
+        ? leaf.content.case === "open" && equal(leaf.content.value.record, reviewed.bytes)
+        : leaf.record !== undefined && differsOnlyByReview(reviewed.record, leaf.record);
+    if (!isReviewed) {
       notAsked(`leaf ${index} is not the record that was reviewed`, FETCHED_RECEIPT_STEPS);
     }
     return leaf;
   };
-  return Promise.all(records.map(({ bytes }, position) => verifyOne(bytes, leaves[position])));
+  return Promise.all(records.map((reviewed, position) => verifyOne(reviewed, leaves[position])));
 }

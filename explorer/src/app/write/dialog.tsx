@@ -13,7 +13,7 @@ import { Failure, needsReload } from "./failure";
 import { WriteForm } from "./form";
 import { afterFailedConfirm, afterPrepare, afterRefusal, doubtOf } from "./progress";
 import type { Progress, Reviewing } from "./progress";
-import { Result, Waits } from "./result";
+import { Ended, Result, Waits } from "./result";
 import { Review } from "./review";
 import type { Task } from "./task";
 
@@ -32,6 +32,7 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
   const isCancelled = useRef(false);
   const { step, draft, problem } = progress;
   const isConfirming = isBusy && step === "review";
+  const isTyped = task.target.route !== "second-confirmation";
 
   useLayoutEffect(() => dialog.current?.showModal(), []);
   useLayoutEffect(() => {
@@ -56,6 +57,10 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
       (confirmed) => ({ step: "result", draft, prepared: reviewing.prepared, confirmed }),
       (error: unknown) => afterFailedConfirm(reviewing, problemOf(error), task),
     );
+  useLayoutEffect(() => {
+    if (!isTyped && step === "form") advance(toReview);
+  }, []);
+
   const close = (): void => dialog.current?.close();
   const cancel = (): void => {
     isCancelled.current = true;
@@ -67,7 +72,7 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
     onClosed(isCancelled.current ? undefined : progress);
     if (doubtOf(progress) ?? needsReload(problem)) reloadPage();
     // The reload has removed the button that opened the dialog.
-    else if (step === "result") document.querySelector("h1")?.focus();
+    else if (step === "result" || step === "ended") document.querySelector("h1")?.focus();
   };
 
   return (
@@ -79,10 +84,17 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
     >
       <div class="stack">
         <h2 id={id} tabIndex={-1}>
-          {text.titles[task.target.route]} <span class="muted">{text.steps[step]}</span>
+          {text.titles[task.target.route]}{" "}
+          <span class="muted">{text.steps[step === "ended" ? "result" : step]}</span>
         </h2>
         {problem && (
-          <Failure problem={problem} doubt={doubtOf(progress)} items={task.items ?? []} reload={close} />
+          <Failure
+            problem={problem}
+            doubt={doubtOf(progress)}
+            items={task.items ?? []}
+            isTyped={isTyped}
+            reload={close}
+          />
         )}
         {progress.step === "form" && progress.isResumed && <Notice tone="plain" title={text.resumed} />}
         {progress.step === "form" && (
@@ -101,13 +113,16 @@ export function WriteDialog({ task, initial, onClosed }: Props): JSX.Element {
             reviewing={progress}
             isBusy={isBusy}
             confirm={() => advance(() => toResult(progress))}
-            back={() => setProgress({ step: "form", draft })}
+            back={isTyped ? () => setProgress({ step: "form", draft }) : close}
             close={close}
           />
         )}
         {progress.step === "result" && progress.confirmed.waits && <Waits close={close} />}
         {progress.step === "result" && !progress.confirmed.waits && (
-          <Result prepared={progress.prepared} leaves={progress.confirmed.leaves} close={close} />
+          <Result prepared={progress.prepared} confirmed={progress.confirmed} close={close} />
+        )}
+        {progress.step === "ended" && (
+          <Ended ending={progress.ending} items={task.items ?? []} isTyped={isTyped} close={close} />
         )}
       </div>
     </dialog>

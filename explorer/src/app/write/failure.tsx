@@ -33,14 +33,18 @@ interface Props {
   doubt: Doubt | undefined;
   /** Gives the items their names. */
   items: readonly Item[];
+  /** Whether the write has a form. A second confirmation has none. */
+  isTyped: boolean;
   reload: () => void;
 }
 
 /** Why a write failed, whether anything was recorded, and how to go on. */
-export function Failure({ problem, doubt, items, reload }: Props): JSX.Element {
+export function Failure({ problem, doubt, items, isTyped, reload }: Props): JSX.Element {
   const text = useText(WRITE_TEXT);
   const isForgotten = doubt !== undefined && problem.code === "unknown_id";
   const offersReload = isForgotten || needsReload(problem);
+  // A new form is empty while the outcome is open, so that nobody writes the same twice.
+  const isKept = isTyped && (isForgotten || doubt?.recorded !== "unknown");
   const leaves = doubt?.recorded === "partly" && <RecordLinks leaves={doubt.leaves} />;
   return (
     <div data-failure tabIndex={-1}>
@@ -54,7 +58,7 @@ export function Failure({ problem, doubt, items, reload }: Props): JSX.Element {
           </b>{" "}
           {doubt?.recorded === "unknown" && (isForgotten ? text.lookFirst : text.safeToRepeat)}{" "}
           {doubt?.recorded === "partly" && !isForgotten && text.rest}{" "}
-          {offersReload ? text.keptForLater : text.kept}
+          {isKept && (offersReload ? text.keptForLater : text.kept)}
         </p>
         {offersReload && (
           <button type="button" onClick={reload}>

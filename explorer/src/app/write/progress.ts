@@ -1,7 +1,7 @@
 // How far a write has come, and how each response moves it on.
 
 import type { Problem } from "../data/api";
-import type { Confirmed } from "../generated/json";
+import type { Confirmed, WriteEnding } from "../generated/json";
 import type { Prepared } from "./calls";
 import { movedEntry, movedTerms } from "./edits";
 import type { Draft, Task } from "./task";
@@ -15,6 +15,7 @@ export type Progress = { readonly draft: Draft; readonly problem?: Problem | und
   | { readonly step: "form"; readonly isResumed?: boolean }
   | { readonly step: "review"; readonly prepared: Prepared; readonly doubt?: Doubt | undefined }
   | { readonly step: "result"; readonly prepared: Prepared; readonly confirmed: Confirmed }
+  | { readonly step: "ended"; readonly ending: WriteEnding }
 );
 
 export type Reviewing = Extract<Progress, { step: "review" }>;
@@ -28,8 +29,10 @@ export function afterPrepare(draft: Draft, prepared: Prepared, { target }: Task)
   return { step: "review", draft: canRetract ? { ...draft, retract: false } : draft, prepared };
 }
 
-/** Returns to the form, with the choice that would overcome the refusal. */
+/** Returns to the form, with the choice that would overcome the refusal, unless the write has waited and ended. */
 export function afterRefusal(draft: Draft, problem: Problem, { target }: Task): Progress {
+  if (problem.ending) return { step: "ended", draft, ending: problem.ending };
+
   const offer: Partial<Draft> = {
     ...(problem.code === "accepted" && target.route === "reply" && { retract: false }),
     ...(problem.code === "corrected" && { corrected: problem.leaves ?? [], hasReadCorrections: false }),

@@ -1,10 +1,11 @@
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect } from "preact/hooks";
 
 import { CASES_TEXT } from "../../text/cases";
-import { PENDING_TEXT, WRITE_TEXT } from "../../text/write";
+import { PENDING_TEXT } from "../../text/pending";
+import { WRITE_TEXT } from "../../text/write";
 import { FlagList } from "../../ui/flags";
-import { RecordLinks } from "../../ui/inline";
+import { Fill, RecordLinks } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Sentence } from "../../ui/sentence";
 import { Loading, Notice } from "../../ui/status";
@@ -13,13 +14,17 @@ import type { Load } from "../../ui/use-load";
 import type { Leaf } from "../../verifier";
 import { problemOf, VerificationError } from "../data/api";
 import { useLedger } from "../data/ledger";
+import type { Confirmed, Item, WriteEnding } from "../generated/json";
 import { AdministratorDetail, LoginHelp } from "../loaded";
+import { Colleague, EndingNotice } from "../pending/ending";
 import { reloadPage } from "../route";
 import { verifyRecorded } from "./calls";
 import type { Prepared } from "./calls";
 
-function Verification({ load, leaves }: { load: Load<Leaf[]>; leaves: readonly number[] }): JSX.Element {
+function Verification({ load, confirmed }: { load: Load<Leaf[]>; confirmed: Confirmed }): JSX.Element {
   const [text, { colon }] = [useText(WRITE_TEXT), useText(CASES_TEXT)];
+  const pending = useText(PENDING_TEXT);
+  const { leaves, second_person } = confirmed;
   if (load.state === "loading") return <Loading text={text.verifying} />;
   const numbers = (
     <p>
@@ -32,7 +37,12 @@ function Verification({ load, leaves }: { load: Load<Leaf[]>; leaves: readonly n
       <>
         <Notice tone="good" title={text.done}>
           {numbers}
-          <p>{text.verified}</p>
+          {second_person !== undefined && (
+            <p>
+              <Fill text={pending.confirmedBy} values={{ person: <Colleague subject={second_person} /> }} />
+            </p>
+          )}
+          <p>{second_person === undefined ? text.verified : pending.verified}</p>
         </Notice>
         {load.value.map((leaf) => (
           <div class="draft-record">
@@ -65,17 +75,14 @@ function Verification({ load, leaves }: { load: Load<Leaf[]>; leaves: readonly n
   );
 }
 
-/** The result of a first confirmation, where a second is needed. */
-export function Waits({ close }: { close: () => void }): JSX.Element {
-  const text = useText(PENDING_TEXT);
+/** A result without a receipt to verify. */
+function PlainResult({ close, children }: { close: () => void; children: ComponentChildren }): JSX.Element {
   const write = useText(WRITE_TEXT);
   useEffect(reloadPage, []);
 
   return (
     <>
-      <Notice tone="warning" title={text.waits}>
-        <p>{text.waitsDetail}</p>
-      </Notice>
+      {children}
       <div class="actions">
         <button type="button" class="primary" onClick={close}>
           {write.close}
@@ -85,20 +92,53 @@ export function Waits({ close }: { close: () => void }): JSX.Element {
   );
 }
 
-interface Props {
-  prepared: Prepared;
-  leaves: readonly number[];
+/** The result of a first confirmation, where a second is needed. */
+export function Waits({ close }: { close: () => void }): JSX.Element {
+  const text = useText(PENDING_TEXT);
+
+  return (
+    <PlainResult close={close}>
+      <Notice tone="warning" title={text.waits}>
+        <p>{text.waitsDetail}</p>
+      </Notice>
+    </PlainResult>
+  );
+}
+
+interface EndedProps {
+  ending: WriteEnding;
+  items: readonly Item[];
+  isTyped: boolean;
   close: () => void;
 }
 
-export function Result({ prepared, leaves, close }: Props): JSX.Element {
+/** The result for a write that waited, and that something other than this dialog has ended. */
+export function Ended({ ending, items, isTyped, close }: EndedProps): JSX.Element {
+  const text = useText(PENDING_TEXT);
+
+  return (
+    <PlainResult close={close}>
+      <EndingNotice ending={ending} items={items}>
+        {isTyped && <p>{text.keptForLater}</p>}
+      </EndingNotice>
+    </PlainResult>
+  );
+}
+
+interface Props {
+  prepared: Prepared;
+  confirmed: Confirmed;
+  close: () => void;
+}
+
+export function Result({ prepared, confirmed, close }: Props): JSX.Element {
   const [text, ledger] = [useText(WRITE_TEXT), useLedger()];
   // Lists have a record only once it is cosigned, which its receipt shows.
-  const load = useLoad(() => verifyRecorded(ledger, prepared, leaves).finally(reloadPage));
+  const load = useLoad(() => verifyRecorded(ledger, prepared, confirmed).finally(reloadPage));
   return (
     <>
       <div class="stack" aria-live="polite">
-        <Verification load={load} leaves={leaves} />
+        <Verification load={load} confirmed={confirmed} />
       </div>
       <div class="actions">
         <button type="button" class="primary" onClick={close}>

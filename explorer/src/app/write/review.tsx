@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../../text/common";
+import { PENDING_TEXT } from "../../text/pending";
 import { WRITE_TEXT } from "../../text/write";
 import { Fill, Joined, RecordLinks, WithCodes } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
@@ -25,6 +26,7 @@ const NEED_SUBJECT: readonly WriteRoute[] = [
   "suspend",
   "resume",
   "revoke",
+  "second-confirmation",
 ];
 
 interface Props {
@@ -58,7 +60,9 @@ function Warning({ code, leaves, text: english }: Prepared["warnings"][number]):
 export function Review({ task, reviewing, isBusy, confirm, back, close }: Props): JSX.Element {
   const [text, common] = [useText(WRITE_TEXT), useText(COMMON_TEXT)];
   const { prepared, doubt } = reviewing;
-  const { records, covers, readers, notes, warnings } = prepared;
+  const { records, covers, readers, notes, warnings, waits, outdates } = prepared;
+  const pending = useText(PENDING_TEXT);
+  const promise = waits ? pending : text;
   const counted = readers === "record" ? text.findings : readers === "case" && common.records;
 
   // The second click of a double click on the form's button can land here, before anything was read.
@@ -67,7 +71,7 @@ export function Review({ task, reviewing, isBusy, confirm, back, close }: Props)
   };
   return (
     <>
-      <p>{doubt || isBusy ? text.submitted : text.notYet}</p>
+      <p>{doubt || isBusy ? promise.submitted : promise.notYet}</p>
       {NEED_SUBJECT.includes(task.target.route) && <WithCodes>{task.subject}</WithCodes>}
       {records.map(({ record }) => (
         <Differences task={task} record={record} />
@@ -95,17 +99,20 @@ export function Review({ task, reviewing, isBusy, confirm, back, close }: Props)
       {warnings.map((warning) => (
         <Warning {...warning} />
       ))}
+      {[...new Set(outdates)].map((route) => (
+        <Notice tone="warning" title={pending.outdates(text.titles[route as WriteRoute])} />
+      ))}
       <Notice tone="warning" title={text.permanent}>
         <Effect route={task.target.route} />
       </Notice>
       <div class="actions">
         <button type="button" class="primary" aria-busy={isBusy} onClick={onConfirm}>
-          {doubt ? text.confirmAgain : text.confirm}
+          {doubt ? text.confirmAgain : promise.confirm}
         </button>
         <button type="button" disabled={isBusy} onClick={doubt ? close : back}>
           {doubt ? text.close : text.back}
         </button>
-        <span role="status">{isBusy && text.confirming}</span>
+        <span role="status">{isBusy && promise.confirming}</span>
       </div>
     </>
   );
