@@ -1,4 +1,4 @@
-//! `muniment waiting`: the replies that a bureau owes, and the news about its grants.
+//! `muniment waiting`: the replies that a bureau owes, and the news about its grants and applications.
 
 mod row;
 
@@ -14,7 +14,7 @@ use muniment_io::{UsageError, console};
 use muniment_reader::grant::Risk;
 use muniment_sharing::calendar::YearBasis;
 use muniment_sharing::waiting::{
-    Agenda, Deadlines, GrantAtRisk, GrantChange, ReplySelection, Task, TaskState, Urgency,
+    Agenda, Deadlines, GrantAtRisk, GrantChange, RefusedApplication, ReplySelection, Task, TaskState, Urgency,
 };
 use muniment_sharing::{Shares, Sharing};
 
@@ -80,6 +80,7 @@ impl From<DeadlineArguments> for Deadlines {
 enum Position {
     Task(Urgency),
     Risk(Risk),
+    Refusal(u64),
     Change(UnixMillis),
 }
 
@@ -114,6 +115,10 @@ impl Agenda for Rows<'_> {
     fn add_risk(&mut self, at_risk: GrantAtRisk<'_>) -> muniment_sharing::Result<()> {
         let grantor = at_risk.grant.dossier.first.stub.submitter;
         self.add(Position::Risk(at_risk.risk), grantor, &Row::of_risk(self.sharing, at_risk))
+    }
+
+    fn add_refusal(&mut self, refused: RefusedApplication) -> muniment_sharing::Result<()> {
+        self.add(Position::Refusal(refused.event.leaf), refused.event.bureau, &Row::of_refusal(&refused))
     }
 }
 

@@ -1,9 +1,10 @@
-//! What waits for a bureau: the replies that it owes, and the news about the grants that it holds. A supervisor
-//! reads the same replies of other bureaus, and those that were late.
+//! What waits for a bureau: the replies that it owes, and the news about its grants and applications. A
+//! supervisor reads the same replies of other bureaus, and those that were late.
 
 mod changes;
 mod due;
 mod owed;
+mod refusals;
 mod replies;
 mod selection;
 mod task;
@@ -14,6 +15,7 @@ use chrono::Datelike as _;
 
 pub use self::changes::{GrantAtRisk, GrantChange};
 pub use self::due::Due;
+pub use self::refusals::RefusedApplication;
 pub use self::selection::ReplySelection;
 pub use self::task::{End, Task, TaskKind, TaskState, Topic, Urgency};
 use crate::calendar::YearBasis;
@@ -46,6 +48,9 @@ pub trait Agenda: Send {
 
     /// Takes something else that makes one of its grants unusable, now or soon.
     fn add_risk(&mut self, at_risk: GrantAtRisk<'_>) -> Result<()>;
+
+    /// Takes the recent refusal of one of its applications.
+    fn add_refusal(&mut self, refused: RefusedApplication) -> Result<()>;
 }
 
 impl Sharing<'_> {
@@ -56,6 +61,7 @@ impl Sharing<'_> {
         agenda: &mut dyn Agenda,
     ) -> Result<BTreeSet<YearBasis>> {
         self.grant_news(agenda).await?;
+        self.refusal_news(agenda).await?;
 
         let own = ReplySelection::owed_by(self.bureau()?, self.now);
         self.replies(own, deadlines, Vec::new(), agenda).await

@@ -13,7 +13,7 @@ tasks: ReadonlyArray<Duty>, changes: ReadonlyArray<GrantChange>,
 /**
  * The gravest first.
  */
-risks: ReadonlyArray<GrantAtRisk>, calendars: ReadonlyArray<YearBasis>, }>;
+risks: ReadonlyArray<GrantAtRisk>, refusals: ReadonlyArray<RefusedApplication>, calendars: ReadonlyArray<YearBasis>, }>;
 
 export type Answer = "accepted" | "explained" | "denied";
 
@@ -398,6 +398,8 @@ risks: ReadonlyArray<Risk>, }>;
  * What another bureau has done to a grant that this one holds. It needs no reply.
  */
 export type GrantChange = Readonly<{ grant: number, data_sets: ReadonlyArray<string>, event: Event, }>;
+
+export type RefusedApplication = Readonly<{ application: number, data_sets: ReadonlyArray<string>, event: Event, }>;
 
 export type GrantState = "in force" | "partly in force" | "not yet" | "suspended" | "expired" | "revoked" | "not shared" | "quota spent" | "not known";
 

@@ -11,6 +11,7 @@ import { Status } from "../../ui/status";
 import { localDate } from "../../ui/time";
 import { useLedger } from "../data/ledger";
 import type { Awaiting } from "../generated/json";
+import { changedGrants, grantsAtRisk } from "../inbox/news";
 import { Unready } from "../inbox/unready";
 import { partsOf, useWork, valueOf } from "../inbox/work";
 import type { Work } from "../inbox/work";
@@ -52,7 +53,7 @@ function useLines(work: Work, bureau: number): Line[] {
   const text = useText(HOME_TEXT);
   const sources = useSources(bureau);
 
-  const { tasks = [], changes = [], risks = [] } = valueOf(work.agenda) ?? {};
+  const { tasks = [], changes = [], risks = [], refusals = [] } = valueOf(work.agenda) ?? {};
   const { toAnswer = [], toDecide = [] } = valueOf(work.cases) ?? {};
   const { awaiting = [], findings = [] } = valueOf(work.inbox) ?? {};
 
@@ -70,8 +71,6 @@ function useLines(work: Work, bureau: number): Line[] {
 
   const answerByMs = toAnswer.flatMap(({ answer_by_ms }) => answer_by_ms ?? []);
   const decidable = toDecide.filter(({ state }) => state !== "open");
-  const changedGrants = new Set(changes.map(({ grant }) => grant));
-  const grantsAtRisk = new Set(risks.map(({ leaf }) => leaf));
 
   const lines = [
     toAnswer.length > 0 && {
@@ -83,8 +82,12 @@ function useLines(work: Work, bureau: number): Line[] {
     decidable.length > 0 && { what: text.casesToDecide(decidable.length) },
     awaiting.length > 0 && { what: text.findingsToAnswer, note: sources(awaiting) },
     findings.some(({ returns_to }) => returns_to === bureau) && { what: text.changedFindings },
-    grantsAtRisk.size > 0 && { what: text.grantsAtRisk(grantsAtRisk.size) },
-    changedGrants.size > 0 && { what: text.changedGrants(changedGrants.size), note: text.forInformation },
+    risks.length > 0 && { what: text.grantsAtRisk(grantsAtRisk(risks).length) },
+    refusals.length > 0 && { what: text.refusals(refusals.length), note: text.forInformation },
+    changes.length > 0 && {
+      what: text.changedGrants(changedGrants(changes).length),
+      note: text.forInformation,
+    },
   ];
   return lines.filter((line) => line !== false);
 }

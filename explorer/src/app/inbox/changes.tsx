@@ -13,38 +13,45 @@ import type { GrantChange } from "../generated/json";
 import { thingHref } from "../route";
 import { EventLine } from "../sharing/history";
 import { DataSets } from "../sharing/inline";
-
-/** The latest first. New grants come last, because nobody has to stop anything for them. */
-function inOrder(changes: readonly GrantChange[]): GrantChange[] {
-  const rank = ({ event }: GrantChange): number => Number(event.action === "granted");
-  return [...changes].reverse().sort((one, other) => rank(one) - rank(other));
-}
+import { changedGrants } from "./news";
+import type { GrantNews } from "./news";
 
 export function ChangesCard({ changes }: { changes: readonly GrantChange[] }): JSX.Element | null {
   const text = useText(INBOX_TEXT);
   const { grant } = useText(SHARING_TEXT);
   if (changes.length === 0) return null;
 
-  const columns: Column<GrantChange>[] = [
+  const columns: Column<GrantNews<GrantChange>>[] = [
     {
       name: text.takesEffect,
-      cell: ({ event }) => <span class="time">{localDate(event.effective_ms ?? event.accepted_at_ms)}</span>,
+      cell: ([{ event }]) => (
+        <span class="time">{localDate(event.effective_ms ?? event.accepted_at_ms)}</span>
+      ),
     },
     {
       name: grant,
-      cell: (change) => (
+      cell: ([change]) => (
         <a href={thingHref("authorisation", change.grant)}>
           <DataSets codes={change.data_sets} />
         </a>
       ),
     },
-    { name: text.what, cell: ({ event }) => <EventLine event={event} />, isWide: true },
+    {
+      name: text.what,
+      cell: (row) =>
+        row.map(({ event }) => (
+          <p key={event.leaf}>
+            <EventLine event={event} />
+          </p>
+        )),
+      isWide: true,
+    },
   ];
 
   return (
     <Card title={text.changes}>
-      <Paged items={inOrder(changes)} size={5} pagerName={text.changes}>
-        {(page) => <Table columns={columns} rows={page} rowKey={({ event }) => event.leaf} />}
+      <Paged items={changedGrants(changes)} size={5} pagerName={text.changes}>
+        {(page) => <Table columns={columns} rows={page} rowKey={([change]) => change.grant} />}
       </Paged>
     </Card>
   );

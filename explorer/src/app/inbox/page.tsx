@@ -24,6 +24,7 @@ import { ChangesCard } from "./changes";
 import { INBOX_LISTED } from "./inbox";
 import { InboxList, ServedList } from "./lists";
 import { PunctualityCard } from "./punctuality";
+import { RefusalsCard } from "./refusals";
 import { RisksCard } from "./risks";
 import { useRows } from "./rows";
 import type { Props, Row } from "./rows";
@@ -101,6 +102,7 @@ function BureauInbox(props: Props): JSX.Element {
       <WaitingCard work={work} {...props} />
       <RisksCard risks={valueOf(work.agenda)?.risks ?? []} />
       <PunctualityCard bureau={props.canReply ? undefined : props.bureau} />
+      <RefusalsCard refusals={valueOf(work.agenda)?.refusals ?? []} />
       <ChangesCard changes={valueOf(work.agenda)?.changes ?? []} />
       {inbox && (
         <>

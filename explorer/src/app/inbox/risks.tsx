@@ -14,6 +14,8 @@ import type { GrantAtRisk } from "../generated/json";
 import { RiskLine } from "../grants/state";
 import { thingHref } from "../route";
 import { DataSets } from "../sharing/inline";
+import { grantsAtRisk } from "./news";
+import type { GrantNews } from "./news";
 
 export function RisksCard({ risks }: { risks: readonly GrantAtRisk[] }): JSX.Element | null {
   const text = useText(INBOX_TEXT);
@@ -21,10 +23,10 @@ export function RisksCard({ risks }: { risks: readonly GrantAtRisk[] }): JSX.Ele
   const { field } = useText(SCHEMA_TEXT);
   if (risks.length === 0) return null;
 
-  const columns: Column<GrantAtRisk>[] = [
+  const columns: Column<GrantNews<GrantAtRisk>>[] = [
     {
       name: sharing.grant,
-      cell: ({ leaf, terms }) => (
+      cell: ([{ leaf, terms }]) => (
         <a href={thingHref("authorisation", leaf)}>
           <DataSets codes={terms.data_sets} />
         </a>
@@ -32,23 +34,24 @@ export function RisksCard({ risks }: { risks: readonly GrantAtRisk[] }): JSX.Ele
     },
     {
       name: text.what,
-      cell: (grant) => (
-        <div class="lines">
-          <b>{text.risks[grant.risk]}</b>
-          <span>
-            <RiskLine risk={grant.risk} grant={grant} />
-          </span>
-        </div>
-      ),
+      cell: (row) =>
+        row.map((grant) => (
+          <div key={grant.risk} class="lines">
+            <b>{text.risks[grant.risk]}</b>
+            <span>
+              <RiskLine risk={grant.risk} grant={grant} />
+            </span>
+          </div>
+        )),
       isWide: true,
     },
-    { name: field("grantor"), cell: ({ terms }) => <Named kind="party" name={terms.grantor} /> },
+    { name: field("grantor"), cell: ([{ terms }]) => <Named kind="party" name={terms.grantor} /> },
   ];
 
   return (
     <Card title={text.atRisk}>
-      <Paged items={risks} size={5} pagerName={text.atRisk}>
-        {(page) => <Table columns={columns} rows={page} rowKey={({ leaf, risk }) => `${leaf} ${risk}`} />}
+      <Paged items={grantsAtRisk(risks)} size={5} pagerName={text.atRisk}>
+        {(page) => <Table columns={columns} rows={page} rowKey={([{ leaf }]) => leaf} />}
       </Paged>
     </Card>
   );

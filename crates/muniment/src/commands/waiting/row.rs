@@ -5,7 +5,7 @@ use muniment_reader::grant::Risk;
 use muniment_reader::words::time;
 use muniment_sharing::Sharing;
 use muniment_sharing::calendar::YearBasis;
-use muniment_sharing::waiting::{GrantAtRisk, GrantChange, Task, TaskKind, TaskState};
+use muniment_sharing::waiting::{GrantAtRisk, GrantChange, RefusedApplication, Task, TaskKind, TaskState};
 use serde::Serialize;
 
 use crate::cli::RowsFormat;
@@ -101,6 +101,21 @@ impl Row {
             effective_ms: Some(effective_ms),
             what: format!("{}: {} {}", data_sets.join(", "), event.action, words::start(effective_ms)),
             next: format!("muniment authorisation show {grant}"),
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn of_refusal(
+        RefusedApplication { application, data_sets, event }: &RefusedApplication,
+    ) -> Self {
+        Self {
+            kind: "refusal",
+            leaf: application.0,
+            state: "recent",
+            from: event.by.clone(),
+            accepted_at_ms: event.accepted_at_ms,
+            what: format!("{}: refused {}", data_sets.join(", "), words::start(event.accepted_at_ms)),
+            next: format!("muniment application show {application}"),
             ..Self::default()
         }
     }

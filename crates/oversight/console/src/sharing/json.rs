@@ -9,7 +9,7 @@ use muniment_sharing::application::{Application, State};
 use muniment_sharing::catalogue::{Entry, EntryState};
 use muniment_sharing::grant::Grant;
 use muniment_sharing::licence::{Licence, stated};
-use muniment_sharing::waiting::{GrantAtRisk, GrantChange, Task, TaskState};
+use muniment_sharing::waiting::{GrantAtRisk, GrantChange, RefusedApplication, Task, TaskState};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -296,6 +296,25 @@ pub(super) struct GrantChangeJson<'a> {
 impl<'a> GrantChangeJson<'a> {
     pub(super) fn of(change: &'a GrantChange) -> Self {
         Self { grant: change.grant.0, data_sets: &change.data_sets, event: EventJson::of(&change.event) }
+    }
+}
+
+/// An application of this bureau that was refused recently. It needs no reply.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(ts_rs::TS))]
+pub(super) struct RefusedApplicationJson<'a> {
+    application: u64,
+    data_sets: &'a [String],
+    event: EventJson<'a>,
+}
+
+impl<'a> RefusedApplicationJson<'a> {
+    pub(super) fn of(refused: &'a RefusedApplication) -> Self {
+        Self {
+            application: refused.application.0,
+            data_sets: &refused.data_sets,
+            event: EventJson::of(&refused.event),
+        }
     }
 }
 

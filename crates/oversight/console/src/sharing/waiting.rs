@@ -9,12 +9,14 @@ use muniment_core::{BureauNumber, UnixMillis};
 use muniment_proto::header::Freshness;
 use muniment_reader::grant::Risk;
 use muniment_sharing::calendar::YearBasis;
-use muniment_sharing::waiting::{Agenda, GrantAtRisk, GrantChange, ReplySelection, Task, TaskState, Urgency};
+use muniment_sharing::waiting::{
+    Agenda, GrantAtRisk, GrantChange, RefusedApplication, ReplySelection, Task, TaskState, Urgency,
+};
 use muniment_sharing::{Event, Sharing};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::json::{DutyJson, GrantAtRiskJson, GrantChangeJson};
+use super::json::{DutyJson, GrantAtRiskJson, GrantChangeJson, RefusedApplicationJson};
 use super::open;
 use super::rows::Rows;
 use crate::api::{Shared, respond};
@@ -24,23 +26,32 @@ struct AgendaRows {
     tasks: Rows<Urgency>,
     changes: Rows<UnixMillis>,
     risks: Rows<Risk>,
+    refusals: Rows<u64>,
 }
 
 impl AgendaRows {
     fn new(sharing: &Sharing<'_>) -> Self {
-        Self { tasks: Rows::new(sharing), changes: Rows::new(sharing), risks: Rows::new(sharing) }
+        Self {
+            tasks: Rows::new(sharing),
+            changes: Rows::new(sharing),
+            risks: Rows::new(sharing),
+            refusals: Rows::new(sharing),
+        }
     }
 
     fn respond(self, sharing: &Sharing<'_>, calendars: BTreeSet<YearBasis>) -> Result<Response, Failure> {
-        let Self { tasks, changes, risks } = self;
-        let incomplete =
-            tasks.is_incomplete(sharing) || changes.is_incomplete(sharing) || risks.is_incomplete(sharing);
+        let Self { tasks, changes, risks, refusals } = self;
+        let incomplete = tasks.is_incomplete(sharing)
+            || changes.is_incomplete(sharing)
+            || risks.is_incomplete(sharing)
+            || refusals.is_incomplete(sharing);
 
         respond(&Waiting {
             incomplete,
             tasks: tasks.sorted(),
             changes: changes.sorted(),
             risks: risks.sorted(),
+            refusals: refusals.sorted(),
             calendars,
         })
     }
@@ -60,6 +71,11 @@ impl Agenda for AgendaRows {
         let grantor = at_risk.grant.dossier.first.stub.submitter;
         self.risks.push(at_risk.risk, grantor, at_risk.risk.name(), &GrantAtRiskJson::of(at_risk))
     }
+
+    fn add_refusal(&mut self, refused: RefusedApplication) -> muniment_sharing::Result<()> {
+        let Event { leaf, bureau, action, .. } = refused.event;
+        self.refusals.push(leaf, bureau, action, &RefusedApplicationJson::of(&refused))
+    }
 }
 
 #[derive(Serialize)]
@@ -74,6 +90,9 @@ pub(crate) struct Waiting {
     /// The gravest first.
     #[cfg_attr(test, ts(as = "Vec<GrantAtRiskJson<'static>>"))]
     risks: Vec<Box<RawValue>>,
+    /// The oldest first.
+    #[cfg_attr(test, ts(as = "Vec<RefusedApplicationJson<'static>>"))]
+    refusals: Vec<Box<RawValue>>,
     calendars: BTreeSet<YearBasis>,
 }
 

@@ -75,6 +75,14 @@ impl Agenda for Counts {
         *self.risks.entry(at_risk.risk).or_default() += 1;
         Ok(())
     }
+
+    /// A refusal takes no data away from a running service, so nobody needs an alert.
+    fn add_refusal(
+        &mut self,
+        _: muniment_sharing::waiting::RefusedApplication,
+    ) -> muniment_sharing::Result<()> {
+        Ok(())
+    }
 }
 
 fn exposition(bureau: &str, counts: &Counts, calendars: &BTreeSet<YearBasis>) -> String {
