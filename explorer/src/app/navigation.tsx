@@ -24,7 +24,7 @@ const SECTIONS: readonly Section[] = [
     name: "inbox",
     tabs: [
       ["waiting", "inbox"],
-      ["openFindings", "findings?state=open&type=use"],
+      ["openFindings", "findings?state=open"],
       ["cases", "cases"],
     ],
     pages: ["findings", "case"],

@@ -28,9 +28,9 @@ export const EFFECTIVENESS_TEXT = table(
       unknown: "Nothing to compare",
     },
     method:
-      "A misuse is established by the bureau’s acceptance or an upheld case. Decisions take time, so a recent period’s count can still rise. The trend allows for the number of exchanges. Undecided findings and refused requests do not decide it. Only exchanges between two bureaus are counted.",
+      "A misuse is established by the bureau’s acceptance or an upheld case. Decisions take time, so a recent period’s count can still rise. The trend allows for the number of exchanges. Undecided findings and refused requests do not decide it. Only exchanges that two bureaus had to report are compared.",
     measures: {
-      exchanges: "Exchanges between bureaus",
+      exchanges: "Exchanges that two bureaus had to report",
       both_reported: "Exchanges that both bureaus reported",
       served_established: "Misuse that went ahead: established",
       served_claimed: "Uses with an undecided finding",
@@ -40,6 +40,7 @@ export const EFFECTIVENESS_TEXT = table(
       findings_answered: "Findings answered",
       not_due: "Reports that still wait for the other side",
     },
+    notCompared: "Other exchanges: within one bureau, failed, or not judged",
     notBoth: "Exchanges that only one bureau reported",
     notAnswered: "Findings not yet answered",
     lastDay:
@@ -51,7 +52,7 @@ export const EFFECTIVENESS_TEXT = table(
     figure: "Figure",
     figures: {
       records: "Records",
-      exchanges: "Exchanges, including those within one bureau",
+      exchanges: "All exchanges",
       two_sided_percent: "Reported by both sides",
       independent_pairs: "Reported by two different bureaus",
       one_sided: "One-sided exchanges",
@@ -114,9 +115,9 @@ export const EFFECTIVENESS_TEXT = table(
       unknown: "无从比较",
     },
     method:
-      "已认定的违规包括单位承认的和案件认定成立的。认定需要时间，近期的数字仍可能上升。判断趋势时已考虑交换次数的多少。尚无结论的问题和被拒绝的请求不影响判断。交换次数只计单位之间的交换。",
+      "已认定的违规包括单位承认的和案件认定成立的。认定需要时间，近期的数字仍可能上升。判断趋势时已考虑交换次数的多少。尚无结论的问题和被拒绝的请求不影响判断。只比较应由两个单位报告的交换。",
     measures: {
-      exchanges: "单位之间的交换",
+      exchanges: "应由两个单位报告的交换",
       both_reported: "双方均报告的交换",
       served_established: "已实际使用的违规：已认定",
       served_claimed: "问题尚无结论的使用",
@@ -126,6 +127,7 @@ export const EFFECTIVENESS_TEXT = table(
       findings_answered: "已答复的问题",
       not_due: "仍在等待对方的报告",
     },
+    notCompared: "其他交换：单位内部、调用失败或无法判断",
     notBoth: "仅一个单位报告的交换",
     notAnswered: "尚未答复的问题",
     lastDay:
@@ -137,7 +139,7 @@ export const EFFECTIVENESS_TEXT = table(
     figure: "指标",
     figures: {
       records: "记录数",
-      exchanges: "交换次数（含单位内部交换）",
+      exchanges: "全部交换",
       two_sided_percent: "双方均报告的比例",
       independent_pairs: "由两个不同单位报告的交换",
       one_sided: "单方报告的交换",

@@ -3,7 +3,7 @@
 import type { Locator, Page } from "@playwright/test";
 
 import type { Case, Reconciliation } from "../../src/app/generated/json";
-import { localMonth, settled } from "../support/office";
+import { goTo, localMonth, settled } from "../support/office";
 import { card, downloadCsv, expect, fact, test } from "./fixtures";
 
 /** Follows each link, and compares the first number in its text with the list and with that list's CSV file. */
@@ -20,12 +20,8 @@ async function checkCounts(page: Page, links: Locator): Promise<string> {
 
     await expect(page.locator(".findings tbody tr"), text).toHaveCount(Math.min(count, 50));
 
-    // A last row can say what is withheld.
     const { rows } = await downloadCsv(page, "Download this list as CSV");
-    expect(
-      rows.filter((row) => !row.Record?.startsWith("NOT COMPLETE")),
-      text,
-    ).toHaveLength(count);
+    expect(rows, text).toHaveLength(count);
   }
   return counts.map(({ text }) => text).join();
 }
@@ -73,6 +69,66 @@ test("a bureau's report adds up", async ({ page, open, sample }) => {
     const [exchanges, ...statuses] = Object.values(row).slice(2);
     expect(sum(statuses)).toBe(Number(exchanges));
   }
+});
+
+test("the tab of open findings lists what the report counts as open", async ({ page, open, sample }) => {
+  await open("reconciliation", await sample.ledger.explore("bozhou"));
+  const states = (await downloadCsv(page, "Download the states as CSV")).rows;
+
+  await goTo(page, "Inbox", "Open findings");
+  const { rows } = await downloadCsv(page, "Download this list as CSV");
+  expect(rows).toHaveLength(states.reduce((all, row) => all + Number(row.Open), 0));
+});
+
+test("the tables of exchanges add up while some are pending", async ({ page, open, newLedger }) => {
+  const ledger = await newLedger("--auditor");
+  const report = (context: string, side: string, exchange: string, consumer: string): Promise<number> => {
+    const access = { provider: "bureau:hefei", consumer: `bureau:${consumer}`, data_set: "dataset:a" };
+    return ledger.submit(context, { access_executed: { side: `SIDE_${side}`, exchange, ...access } });
+  };
+  for (const exchange of ["matched", "pending", "also-pending"])
+    await report("hefei", "PROVIDER", exchange, "bozhou");
+  await report("bozhou", "CONSUMER", "matched", "bozhou");
+  for (const side of ["PROVIDER", "CONSUMER"]) await report("hefei", side, "within", "hefei");
+
+  const auditor = await ledger.explore("auditor");
+  await open("reconciliation", auditor);
+  await expect(card(page, "Exchanges by data set").locator("td.number")).toHaveText(["4", "2", "2"]);
+
+  await open("effectiveness", auditor);
+  const rows = card(page, "The pilot as a whole").locator("tbody tr");
+  await expect(rows.locator("nth=0")).toContainText("All exchanges");
+  expect((await rows.locator("td:last-child").allInnerTexts()).slice(0, 4)).toEqual(["4", "2", "1", "1"]);
+});
+
+test("Home counts the rows of the inbox's news, and tells an applicant of a refusal", async ({
+  page,
+  open,
+  newLedger,
+}) => {
+  const ledger = await newLedger();
+  const run = (bureau: string, line: string) => ledger.json<{ leaf: number }>(bureau, ...line.split(" "));
+  await run("hefei", "catalogue publish roads --title Roads");
+  const application = await run("bozhou", "application submit --data-set roads --purpose care");
+  await run("hefei", `application refuse ${application.leaf} --reason Unneeded`);
+
+  const bozhou = await ledger.explore("bozhou");
+  const waiting = card(page, "What waits for us").locator("li b");
+  await open("", bozhou);
+  await expect(waiting).toHaveText(["1 application of ours refused"]);
+  expect(await ledger.json("bozhou", "waiting")).toMatchObject([{ kind: "refusal", leaf: application.leaf }]);
+  expect(await ledger.json("hefei", "waiting")).toEqual([]);
+
+  const grant = await run("hefei", "authorisation grant --to bozhou --data-set roads");
+  await run("hefei", `authorisation suspend ${grant.leaf} --reason Review`);
+
+  await goTo(page, "Inbox");
+  await expect(card(page, "Our refused applications").locator("tbody tr")).toHaveText([/Roads.*Unneeded/]);
+  await expect(card(page, "New and changed grants to us").locator("tbody tr")).toHaveText([
+    /Suspended.*Granted/,
+  ]);
+  await goTo(page, "Home");
+  await expect(waiting.last()).toHaveText("1 grant to us, new or changed");
 });
 
 test("a case says for which records it is void or replaced, and the provider learns the outcome", async ({

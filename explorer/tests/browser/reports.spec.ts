@@ -97,7 +97,7 @@ test("the effectiveness page has the report's figures, in words", async ({ page,
   await expect(page.getByRole("alert")).toContainText("a date after the first period");
 });
 
-test("a CSV file has the exchanges that the page leaves out, or says what it lacks", async ({
+test("a CSV file has the exchanges that the page leaves out, and other bureaus' exchanges are no gap in it", async ({
   page,
   open,
   sample,
@@ -114,11 +114,8 @@ test("a CSV file has the exchanges that the page leaves out, or says what it lac
     ).replace(",", ""),
   );
   const { name, rows } = await downloadCsv(page, "Download these exchanges as CSV");
-  expect(name).toBe("exchanges-matched-incomplete.csv");
-  expect(rows.map((row) => row.Status)).toEqual([
-    ...Array(count).fill("Matched"),
-    expect.stringMatching(/^NOT COMPLETE\. Other bureaus’ records that you may not read/),
-  ]);
+  expect(name).toBe("exchanges-matched.csv");
+  expect(rows.map((row) => row.Status)).toEqual(Array(count).fill("Matched"));
   // An ordinary bureau may not search by an exchange ID alone.
   await page.getByRole("link", { name: "review-30" }).click();
   await expect(listed(card(page, "Results"))).toHaveCount(2);

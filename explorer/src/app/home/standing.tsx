@@ -15,10 +15,14 @@ interface Period {
   readonly scope: Scope;
 }
 
-/** How many findings about uses a selection has, and the link to their list. */
-function usesIn({ totals, scope }: Period, of: Counted): { count: number; href: string } {
-  const selection: Counted = { type: "use", ...of };
+/** How many findings a selection has, and the link to their list. */
+function findingsIn({ totals, scope }: Period, selection: Counted): { count: number; href: string } {
   return { count: countOf(totals.states, selection), href: selectionHref(selection, scope) };
+}
+
+/** The same for the findings about uses. */
+function usesIn(period: Period, of: Counted): { count: number; href: string } {
+  return findingsIn(period, { type: "use", ...of });
 }
 
 interface Props {
@@ -59,7 +63,7 @@ export function Standing(props: Props): JSX.Element {
   const text = useText(HOME_TEXT);
   const { bureau, reads_all } = props.ofMonth.totals.reader;
 
-  const open = usesIn(props.ofMonth, { states: ["open"] });
+  const open = findingsIn(props.ofMonth, { states: ["open"] });
   const established = usesIn(props.ofMonth, { states: ["established"] });
   return (
     <>

@@ -11,6 +11,7 @@ import { Fact } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { duration } from "../../ui/time";
+import { useIsLimited } from "../data/directory";
 import type { Scope } from "../findings/read";
 import type { Basis } from "../generated/json";
 import { readPeriod } from "../search/values";
@@ -76,13 +77,17 @@ export function BasisNotice({ basis, dependent = 0 }: { basis: Basis; dependent?
   );
 }
 
-/** The notes that end a CSV file of a report with this basis. */
+/**
+ * The notes that end a CSV file of a report with this basis. An ordinary bureau's file is about its own records, so
+ * it lacks nothing for the other bureaus' records that are withheld from it.
+ */
 export function useGaps(): (basis: Basis) => string[] {
   const [text, csv] = [useText(REPORT_TEXT), useText(CSV_TEXT)];
+  const isLimited = useIsLimited();
   return ({ complete, withheld, store }) =>
     [
       ...(complete ? [] : [text.incomplete]),
-      ...(withheld > 0 ? [text.withheld(withheld)] : []),
+      ...(withheld > 0 && !isLimited ? [text.withheld(withheld)] : []),
       ...(store?.current === false ? [text.behind(store.records_behind)] : []),
     ].map((why) => csv.incomplete + why);
 }

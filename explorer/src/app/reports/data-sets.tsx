@@ -19,9 +19,7 @@ import type { Scope } from "../findings/read";
 import type { NamedTotal, Reconciliation } from "../generated/json";
 import { pageHref } from "../route";
 import { useGaps } from "./basis";
-import { EXCHANGE_STATUSES } from "./report";
-
-const SHOWN = ["exchanges", "matched", "mismatched", "one_sided"] as const;
+import { EXCHANGE_STATUSES, presentStatuses } from "./report";
 
 export function DataSetsCard({
   report,
@@ -44,7 +42,7 @@ export function DataSetsCard({
   );
   const columns: Column<NamedTotal>[] = [
     { name: text.dataSet, cell: (total) => (total.name ? dataSet(total) : text.noDataSet) },
-    ...SHOWN.map((count) => ({
+    ...(["exchanges", ...presentStatuses(report)] as const).map((count) => ({
       name: nameOf(count),
       cell: (total: NamedTotal) => grouped(total[count]),
       isNumber: true,

@@ -27,7 +27,7 @@ function ReportView({ report, periods }: ComparedPeriods): JSX.Element {
       <GapNotices basis={basis} cannotTell={cannotTell} />
       {after.reader.reads_all ? (
         <>
-          <PilotCard pilots={[before.pilot, after.pilot]} />
+          <PilotCard report={report} />
           <DaysCard report={report} periods={periods} />
         </>
       ) : (

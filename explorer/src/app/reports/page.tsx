@@ -29,7 +29,7 @@ import { PeriodForm } from "../search/inputs";
 import { BasisNotice, LagNotice, PeriodFact, useGaps, WithheldNotice } from "./basis";
 import { DataSetsCard } from "./data-sets";
 import { MonthLinks, monthOf, monthScope, monthsLater } from "./month";
-import { reconcile, EXCHANGE_STATUSES } from "./report";
+import { presentStatuses, reconcile } from "./report";
 import { StatusesCard } from "./statuses";
 import { DataSetBars, PairBars, TrafficPlot, Volumes } from "./traffic";
 
@@ -44,9 +44,6 @@ interface Props {
 function Printed({ report, scope, before }: Props & { before: Reconciliation | undefined }): JSX.Element {
   const text = useText(REPORT_TEXT);
   const home = useText(HOME_TEXT);
-  const statuses = EXCHANGE_STATUSES.filter(
-    (status) => status === "matched" || report.counts[status] > 0,
-  ).reverse();
 
   return (
     <>
@@ -69,7 +66,7 @@ function Printed({ report, scope, before }: Props & { before: Reconciliation | u
       <div class="print-only">
         <Card title={text.agreement}>
           <div class="figures">
-            {statuses.map((status) => (
+            {presentStatuses(report).map((status) => (
               <Figure key={status} name={text.statuses[status][0]}>
                 {grouped(report.counts[status])}
               </Figure>

@@ -11,11 +11,12 @@ import { Status } from "../../ui/status";
 import { Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { PILOT_MEASURES } from "../findings/finding";
+import type { Effectiveness, PeriodReport } from "../generated/json";
 import { bothReportedShare, trendsOf } from "./trend";
 import type { Pilots, Trend } from "./trend";
 
 const TONES = { improving: "good", declining: "bad", unclear: "plain", unknown: "plain" } as const;
-type Measure = (typeof PILOT_MEASURES)[number];
+type Row = readonly [name: string, count: (period: PeriodReport) => number];
 
 interface TrendProps {
   pilots: Pilots;
@@ -48,21 +49,36 @@ export function PilotTrend({ pilots, periods: [first, second] }: TrendProps): JS
   );
 }
 
-export function PilotCard({ pilots }: { pilots: Pilots }): JSX.Element {
+/** The first row is the sum of the next three. */
+function useRows(): Row[] {
   const text = useText(EFFECTIVENESS_TEXT);
-  const columns: Column<Measure>[] = [
-    { name: text.figure, cell: (name) => text.measures[name] },
-    { name: text.first, cell: (name) => grouped(pilots[0][name]), isNumber: true },
-    { name: text.second, cell: (name) => grouped(pilots[1][name]), isNumber: true },
+  const all = ({ figures }: PeriodReport): number => figures.exchanges ?? 0;
+  const pending = ({ figures }: PeriodReport): number => figures.pending ?? 0;
+
+  return [
+    [text.figures.exchanges, all],
+    [text.figures.pending, pending],
+    [text.notCompared, (period) => all(period) - pending(period) - period.pilot.exchanges],
+    ...PILOT_MEASURES.map((name): Row => [text.measures[name], ({ pilot }) => pilot[name]]),
+  ];
+}
+
+export function PilotCard({ report: { before, after } }: { report: Effectiveness }): JSX.Element {
+  const text = useText(EFFECTIVENESS_TEXT);
+  const rows = useRows();
+  const columns: Column<Row>[] = [
+    { name: text.figure, cell: ([name]) => name },
+    { name: text.first, cell: ([, count]) => grouped(count(before)), isNumber: true },
+    { name: text.second, cell: ([, count]) => grouped(count(after)), isNumber: true },
   ];
   return (
     <Card title={text.pilot}>
       <div class="columns apart">
         <div class="stack">
-          <PilotTrend pilots={pilots} periods={text.inPeriods} />
+          <PilotTrend pilots={[before.pilot, after.pilot]} periods={text.inPeriods} />
           <p class="muted">{text.method}</p>
         </div>
-        <Table columns={columns} rows={PILOT_MEASURES} rowKey={(name) => name} />
+        <Table columns={columns} rows={rows} rowKey={([name]) => name} />
       </div>
     </Card>
   );

@@ -22,6 +22,11 @@ export const STATUSES = [
 /** A third party's report is no exchange, so these add up to all exchanges. */
 export const EXCHANGE_STATUSES = STATUSES.filter((status) => status !== "third_party");
 
+/** The statuses of a report's exchanges, least urgent first. Their counts add up to all exchanges. */
+export function presentStatuses({ counts }: Reconciliation): typeof EXCHANGE_STATUSES {
+  return EXCHANGE_STATUSES.filter((status) => status === "matched" || counts[status] > 0).reverse();
+}
+
 export const SIDES = ["provider", "consumer"] as const;
 export type Side = (typeof SIDES)[number];
 
