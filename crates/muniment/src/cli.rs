@@ -156,7 +156,7 @@ pub(crate) enum Command {
     /// Grant the use of data, and change, end or inspect grants.
     #[command(subcommand)]
     Authorisation(AuthorisationCommand),
-    /// List the replies that your bureau owes, and news about its grants.
+    /// List the replies that your bureau owes, and news about its grants and applications.
     Waiting(WaitingArguments),
     /// Object to a provider's data, and answer objections.
     #[command(subcommand)]
@@ -170,7 +170,7 @@ pub(crate) enum Command {
     /// Check, issue, renew, suspend and revoke licences.
     #[command(subcommand)]
     Licence(LicenceCommand),
-    /// List the bureaus, with the names that other commands accept and print, or suspend one.
+    /// List the bureaus, with the names that other commands accept and print, or name or suspend one.
     #[command(subcommand)]
     Bureau(BureauCommand),
     /// Assign the names of providers, consumers and issuers to bureaus.

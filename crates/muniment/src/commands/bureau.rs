@@ -3,8 +3,8 @@
 use clap::{Args, Subcommand};
 use muniment_client::Client;
 use muniment_core::BureauNumber;
-use muniment_core::v1::BureauSuspended;
 use muniment_core::v1::record::Body;
+use muniment_core::v1::{BureauSuspended, BureauUpdated};
 use muniment_proto::v1::GetBureauResponse;
 use muniment_reader::{Bureau, Bureaus, Parties};
 use serde::Serialize;
@@ -20,11 +20,29 @@ use crate::rows::Rows;
 pub(crate) enum BureauCommand {
     /// List the bureaus with their numbers, names and roles, and whether they have a member.
     List(ListArguments),
+    /// Propose a bureau's official name. Requires an administrator's certificate.
+    ///
+    /// Pages and packages show a bureau by its code until a majority has approved a name. Its region, level and
+    /// roles stay as they are now.
+    Name(NameArguments),
     /// Propose to suspend a bureau. Requires an administrator's certificate.
     ///
     /// A suspension cannot be ended. The bureau can still report facts, but can no longer decide or approve,
     /// and its names can go to a successor with `muniment party add`.
     Suspend(SuspendArguments),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct NameArguments {
+    /// The bureau, by code or number.
+    #[arg(value_name = "BUREAU")]
+    bureau: String,
+    /// Its official name, such as 合肥市数据资源局.
+    #[arg(value_name = "NAME")]
+    name: String,
+    /// Output format.
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
+    output: OutputFormat,
 }
 
 #[derive(Debug, Args)]
@@ -52,6 +70,14 @@ pub(crate) async fn run(client: &Client, command: BureauCommand) -> anyhow::Resu
     match command {
         BureauCommand::List(arguments) => {
             list(client, bureaus, &Parties::read(client, stale::freshness()).await?, &arguments)
+        }
+        BureauCommand::Name(NameArguments { bureau, name, output }) => {
+            let number = bureaus.find(&bureau)?;
+            let GetBureauResponse { region, level, roles, .. } =
+                client.bureau_state(number, stale::freshness()).await?;
+
+            let updated = BureauUpdated { number: number.0, name, region, level, roles };
+            Box::pin(proposal::submit(client, Body::BureauUpdated(updated), output)).await
         }
         BureauCommand::Suspend(SuspendArguments { name, reason, output }) => {
             let suspended = BureauSuspended { number: bureaus.find(&name)?.0, reason };
