@@ -6,6 +6,7 @@ import { useContext, useState } from "preact/hooks";
 import { COMMON_TEXT } from "../text/common";
 import { OFFLINE_TEXT } from "../text/offline";
 import { AnswerReservations, ProvenComplete, QuestionFacts, useConditions } from "../ui/answer";
+import { ConfidentialNotice, showsConfidential } from "../ui/confidential";
 import { CorrectionsContext } from "../ui/corrections";
 import { Fill, Time } from "../ui/inline";
 import { LeafTable } from "../ui/leaf-table";
@@ -18,11 +19,15 @@ import type { Additions } from "./additions";
 import { Coverage, Frame } from "./certificate";
 import type { Circumstances } from "./check";
 import { comparisonLines } from "./comparison";
+import { DeletedNotice, mayLackDeleted } from "./deleted-notice";
 import { flagCounts, FlagSummary, isFlagged } from "./flag-summary";
+import { Validity, validityOf } from "./validity";
 
 /** The lines that an answer's conditions, flags and records and the comparison share on the first page. */
 const SHARED_LINES = 28;
 const CONDITION_LINES = 2;
+const NOTICE_LINES = 3;
+const VALIDITY_LINES = 2;
 const VALUES_MAX = 3;
 /** Further pages list at most so many records, and are printed by default for at most so many. */
 const [ANNEX_MAX, ANNEX_DEFAULT_MAX] = [2000, 200];
@@ -38,6 +43,7 @@ function fitting(leaves: readonly Leaf[], corrections: Corrections, lines: numbe
   let used = 0;
   const end = leaves.findIndex((leaf) => {
     used += Math.max(flagCodes(leaf.stub.verdict).length, 2) + 2 * corrections(leaf).length + 0.5;
+    used += validityOf(leaf) ? VALIDITY_LINES : 0;
     return used > lines;
   });
   return end < 0 ? leaves.length : end;
@@ -58,14 +64,15 @@ export function AnswerCertificate({
   const [wantsAnnex, setAnnex] = useState(leaves.length <= ANNEX_DEFAULT_MAX);
   const [corrections, counts] = [useContext(CorrectionsContext), flagCounts(leaves)];
   const used = CONDITION_LINES * useConditions(answer.question).length + comparisonLines(additions.basis);
-  const spare = SHARED_LINES - used - counts.length;
+  const notices = [leaves.some(showsConfidential), mayLackDeleted(answer) !== undefined].filter(Boolean);
+  const spare = SHARED_LINES - used - counts.length - NOTICE_LINES * notices.length;
   const urgent = byUrgency(leaves, corrections);
   const fit = fitting(urgent, corrections, spare);
   const hasAnnex = wantsAnnex && fit < leaves.length;
   const count = hasAnnex ? Math.min(leaves.length, ANNEX_MAX) : fit;
   const shown = urgent.slice(0, count).sort((one, other) => Number(one.index - other.index));
   const omitted = urgent.slice(count);
-  const table = shown.length > 0 && <LeafTable leaves={shown} />;
+  const table = shown.length > 0 && <LeafTable leaves={shown} notes={(leaf) => <Validity leaf={leaf} />} />;
   return (
     <>
       {fit < leaves.length && (
@@ -83,6 +90,8 @@ export function AnswerCertificate({
             />
           </p>
         </ProvenComplete>
+        <ConfidentialNotice leaves={leaves} />
+        <DeletedNotice answer={answer} />
         <AnswerReservations answer={answer} />
         <h3>{common.question}</h3>
         <QuestionFacts question={answer.question} valuesMax={VALUES_MAX} />

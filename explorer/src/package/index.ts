@@ -4,6 +4,7 @@ export { directoryOf, type Listed } from "./directory";
 export { Fault, type Problem } from "./fault";
 export { firstUncovered } from "./follow-ups";
 export { readLedgerId } from "./ledger-id";
+export type { LicenceOfUse } from "./licences";
 export { BROWSER_LIMITS, MIB } from "./limits";
 export { isRosterPath } from "./package-roster";
 export type { OnProgress, Progress } from "./progress";

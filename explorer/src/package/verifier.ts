@@ -21,6 +21,7 @@ import { entryOf } from "./entry";
 import type { Entry } from "./entry";
 import { fail, verified } from "./fault";
 import { FollowUps } from "./follow-ups";
+import { LicenceDecisions } from "./licences";
 import { OfficialNames } from "./official-names";
 import type { Title } from "./official-names";
 import { checkInRoster, readPackageRoster } from "./package-roster";
@@ -68,6 +69,9 @@ export class Package {
   readonly dataSets = new Set<string>();
   dataSetTitles: ReadonlyMap<string, Title> = new Map();
   readonly followUps = new FollowUps();
+  readonly licences = new LicenceDecisions(
+    (one, other) => (this.official.bureauOf(one) ?? one) === (this.official.bureauOf(other) ?? other),
+  );
   /** The tree sizes that have a token. */
   readonly tokens = new Set<bigint>();
   /** The bureaus whose nodes signed a checkpoint or the answer. */
@@ -158,6 +162,7 @@ export class Package {
     this.official.add(row);
     this.catalogue.add(row);
     this.followUps.add(row, this.records);
+    this.licences.add(row);
     this.addNames(namesIn(row.record));
     this.records.set(row.index, row);
   }

@@ -50,6 +50,8 @@ export const OFFLINE_TEXT = table(
       "The checkpoint is dated {time}, but the ledger may have had more records by then.",
     records: "Records and flags",
     flagged: (count: number, all: number) => `Flagged: ${grouped(count)} of ${counted(all, "record")}.`,
+    valid: "Valid from {from} to {to}.",
+    validWithoutEnd: "Valid from {from}, without an end.",
     allListed: (count: number) => `The printout lists every record: ${grouped(count)}.`,
     someListed: (count: number, all: number, flagged: number) =>
       `The printout lists only ${grouped(count)} of ${counted(all, "record")}. It leaves out ${grouped(all - count)}, ` +
@@ -123,6 +125,8 @@ export const OFFLINE_TEXT = table(
       "请确认查询条件符合您的本意。未经报告的事件不在证明范围内。检查点签署于 {time}，但届时账本中可能已有更多记录。",
     records: "记录与异常标记",
     flagged: (count, all) => `共 ${grouped(all)} 条记录，其中 ${grouped(count)} 条有异常标记。`,
+    valid: "有效期：{from} 至 {to}。",
+    validWithoutEnd: "有效期：自 {from} 起，无期限。",
     allListed: (count) => `打印件列出全部 ${grouped(count)} 条记录。`,
     someListed: (count, all, flagged) =>
       `打印件仅列出 ${grouped(all)} 条记录中的 ${grouped(count)} 条。未列出 ${grouped(all - count)} 条，` +

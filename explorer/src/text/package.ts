@@ -94,6 +94,10 @@ export const PACKAGE_TEXT = table(
     thirdParty: (owners: string) => `Third party: it reports for ${owners}`,
     byLists: " (by the party lists in this package; the owner may have been another at the time)",
     beforeCorrections: " (as stated before its corrections)",
+    coveredAfterwards: (renewal: bigint) =>
+      `Covered afterwards: by record ${renewal}, which was recorded later, the licence was valid at this time.`,
+    decisions: (records: string) => `Decisions about the licence: see records ${records}.`,
+    noDecisions: "This package has no decision about the licence, and so does not show whether it was valid.",
     uncovered: (correction: bigint) => `It does not cover correction ${correction}.`,
     earlier: (count: number) => `Earlier replies and cases, not shown here: ${grouped(count)}.`,
     noReply: "No reply in this package names this record. See also any other report of its exchange.",
@@ -178,6 +182,10 @@ export const PACKAGE_TEXT = table(
     thirdParty: (owners) => `第三方，所报一方属于${owners}`,
     byLists: "（依据证据包中的名单；当时的归属可能不同）",
     beforeCorrections: "（按更正前的内容）",
+    coveredAfterwards: (renewal) =>
+      `事后覆盖：第 ${renewal} 号记录晚于此次使用入账，据其所载，证照在使用时有效。`,
+    decisions: (records) => `关于证照的决定：见记录 ${records}。`,
+    noDecisions: "证据包中没有关于此证照的决定，无法据以判断其是否有效。",
     uncovered: (correction) => `不涉及更正 ${correction}。`,
     earlier: (count) => `另有 ${grouped(count)} 条更早的答复或案件记录，此处未列出。`,
     noReply: "本证据包中没有答复指明此记录。另见同一次交换的其他报告（如有）。",

@@ -7,7 +7,6 @@ import { useContext } from "preact/hooks";
 import { COMMON_TEXT } from "../text/common";
 import { SCHEMA_TEXT } from "../text/schema";
 import { KIND_NAMES } from "../verifier";
-import type { Member } from "../verifier";
 import { useText } from "./preferences";
 import { dayOrMinute, formatTime, zoneName } from "./time";
 
@@ -162,15 +161,17 @@ export function useBureauName(): (number: number) => string {
   };
 }
 
-export function Members({ members }: { members: readonly Member[] }): JSX.Element {
+/** By their codes unless all have a name, since a code among names would pass for another sort of signer. */
+export function Members({ members }: { members: readonly { bureau: number; code?: string }[] }): JSX.Element {
+  const text = useText(COMMON_TEXT);
+  const { titles, bureauCode } = useContext(SurroundingsContext);
   const named = useBureau();
-  return (
-    <Joined
-      items={members.map(({ bureau, code }) => (
-        <Titled {...named(bureau, code)} />
-      ))}
-    />
+  const areAllNamed = members.every(({ bureau }) => titles?.bureau(bureau));
+
+  const items = members.map(({ bureau, code = bureauCode(bureau) ?? text.bureau(bureau) }) =>
+    areAllNamed ? <Titled {...named(bureau, code)} /> : <Quoted text={code} />,
   );
+  return <Joined items={items} />;
 }
 
 export function Kind({ number }: { number: number }): JSX.Element {

@@ -4,6 +4,7 @@ import { COMMON_TEXT } from "../text/common";
 import { SENTENCES } from "../text/sentences";
 import { actOf, effectiveMs } from "../verifier";
 import type { Act, Leaf } from "../verifier";
+import { ConfidentialMark } from "./confidential";
 import { useInEffect } from "./corrections";
 import { bodyOf, FieldValue } from "./fields";
 import { Bureau, Fill, fill, Kind, Time } from "./inline";
@@ -36,7 +37,12 @@ export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
   const body = bodyOf(record);
   if (!template || !body) {
     const values = { submitter: <Bureau number={stub.submitter} />, kind: <Kind number={stub.kind} /> };
-    return <Fill text={text.otherKind} values={values} />;
+    return (
+      <>
+        <ConfidentialMark leaf={leaf} />
+        <Fill text={text.otherKind} values={values} />
+      </>
+    );
   }
 
   const value = (name: string): JSX.Element | undefined => {
@@ -46,6 +52,7 @@ export function Sentence({ leaf }: { leaf: Leaf }): JSX.Element {
   const from = effectiveMs(leaf) ?? 0n;
   return (
     <span class="sentence">
+      <ConfidentialMark leaf={leaf} />
       <Fill
         text={record === leaf.record ? text.states : text.statesAsCorrected}
         values={{

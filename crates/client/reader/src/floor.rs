@@ -1,6 +1,7 @@
 //! Questions under a floor. Nodes may have deleted older reports, so none asks for them.
 
-use muniment_core::retention::{can_expire, reaches_before};
+use muniment_core::answer::AnswerVerifier;
+use muniment_core::retention::{AGE_MIN_MS, can_expire, reaches_before};
 use muniment_core::v1::{Period, Question};
 use muniment_core::{Kind, UnixMillis};
 use muniment_proto::v1::RecordFilter;
@@ -42,13 +43,14 @@ pub fn parts(question: &Question, floor: UnixMillis) -> Vec<Question> {
     if parts.is_empty() || !reaches_before(question, floor) { vec![question.clone()] } else { parts }
 }
 
-/// The last of those parts, for a saved answer or a package, with a warning about what it leaves out. A
-/// question about events before the floor stays as it is: an empty answer would seem to prove that there were none.
+/// The last of those parts, for a saved answer or a package, with a warning about what it leaves out.
+///
+/// A question whose period begins before the floor stays as it is, since a part of its answer would pass for all that
+/// happened in that period. Nodes answer it whole while they have the reports, as under a hold, and else refuse it.
 #[must_use]
 pub fn one_part(question: &Question, floor: UnixMillis) -> (Question, Option<String>) {
-    let is_about_earlier_events =
-        question.occurred.is_some_and(|period| (1..=floor.0).contains(&period.to_ms));
-    if is_about_earlier_events {
+    let start_ms = question.occurred.iter().chain(&question.accepted).map(|period| period.from_ms).max();
+    if start_ms.is_some_and(|start_ms| start_ms < floor.0) {
         return (question.clone(), None);
     }
 
@@ -64,6 +66,22 @@ pub fn one_part(question: &Question, floor: UnixMillis) -> (Question, Option<Str
         [only] if only != question => (only.clone(), Some(format!("this is {}", in_words(floor)))),
         _ => (question.clone(), None),
     }
+}
+
+/// The time from which an answer covers reports, if earlier ones could match and are old enough to be deleted.
+///
+/// Evidence does not prove a floor. But [`one_part`] begins a question at the floor, and nodes sign no answer that
+/// lacks a deleted match.
+#[must_use]
+pub fn may_lack_deleted(answer: &AnswerVerifier) -> Option<UnixMillis> {
+    let question = answer.question();
+    let from_ms = question.accepted?.from_ms;
+    let signed_ms = answer.checkpoint().cosigned.existed_no_later_than_s.saturating_mul(1_000);
+
+    let has_reports = may_cut(question);
+    let asks_for_earlier_events = question.occurred.unwrap_or_default().from_ms < from_ms;
+    let is_old_enough = from_ms.saturating_add(AGE_MIN_MS) <= signed_ms;
+    (has_reports && asks_for_earlier_events && is_old_enough).then_some(UnixMillis(from_ms))
 }
 
 /// As [`parts`], for the filter of a list. There is none if it selects only expired reports.
@@ -111,12 +129,17 @@ mod tests {
     }
 
     #[test]
-    fn evidence_about_events_before_the_floor_is_not_narrowed_to_nothing() {
-        let until = |to_ms| Question { occurred: Some(Period { from_ms: 10, to_ms }), ..Question::default() };
+    fn evidence_about_a_period_that_begins_before_the_floor_is_not_narrowed() {
+        let occurred =
+            |from_ms, to_ms| Question { occurred: Some(Period { from_ms, to_ms }), ..Question::default() };
 
-        assert_eq!(one_part(&until(100), FLOOR), (until(100), None));
-        for to_ms in [101, 0] {
-            assert_eq!(one_part(&until(to_ms), FLOOR).0.accepted, Some(Period { from_ms: 100, to_ms: 0 }));
+        for (from_ms, to_ms) in [(10, 100), (10, 101), (99, 0), (0, 200)] {
+            for question in [occurred(from_ms, to_ms), accepted(from_ms, to_ms)] {
+                assert_eq!(one_part(&question, FLOOR), (question, None));
+            }
+        }
+        for question in [occurred(100, 0), Question::default()] {
+            assert_eq!(one_part(&question, FLOOR).0.accepted, Some(Period { from_ms: 100, to_ms: 0 }));
         }
     }
 

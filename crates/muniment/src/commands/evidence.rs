@@ -21,8 +21,8 @@ pub(crate) enum EvidenceCommand {
     /// Write up to 10,000 records to a package, with all that is needed to verify them offline.
     ///
     /// Select the records as for `muniment query`, or with --leaf. The package also gets their corrections,
-    /// the grants that they cite, the changes of those grants, the decisions about licences whose use is
-    /// flagged, their replies and cases, and the official names of the bureaus concerned. Each receipt is made under the
+    /// the grants that they cite, the changes of those grants, the decisions about their licences and
+    /// applications, their replies and cases, and the bureaus' official names. Each receipt is made under the
     /// first time-stamped checkpoint that covers it. `muniment verify PACKAGE` checks it.
     ///
     /// With --stale, one node's copy is exported, such as the archive of a lost ledger. Nothing then proves

@@ -9,12 +9,12 @@ use muniment_core::trust::TrustFile;
 use muniment_core::{TreeSize, UnixMillis};
 use muniment_evidence::read_answer_lines;
 use muniment_io::{console, utc};
-use muniment_reader::{Bureaus, Corrections};
+use muniment_reader::{Bureaus, Corrections, floor};
 use serde::Serialize;
 use serde_json::{Value, to_value};
 
 use super::basis::Basis;
-use super::trusted::Trusted;
+use super::trusted::{Line, Trusted};
 use super::{CUT_OFF, tolerance};
 use crate::cli::RowsFormat;
 use crate::commands::listing::{Beside, Listing, Printer, print_json};
@@ -150,15 +150,27 @@ fn describe(answer: &AnswerVerifier, records: &str) -> Vec<(&'static str, String
         ("tolerance", tolerance(&valid.members)),
     ];
 
-    if answer.question().misses_confidential() {
-        lines.push(("not covered", query::CONFIDENTIAL.to_owned()));
-    }
+    lines.extend(not_covered(answer));
     if valid.rests_on_old_keys {
         let text = "this answer relies on the keys of another epoch than the trust file's latest, and anyone who has \
                     since obtained them could forge it";
         lines.push(("old keys", text.to_owned()));
     }
     lines
+}
+
+/// What a complete answer still leaves out.
+pub(super) fn not_covered(answer: &AnswerVerifier) -> impl Iterator<Item = Line> + use<> {
+    let deleted = floor::may_lack_deleted(answer).map(|before| {
+        format!(
+            "REPORTS accepted before {}. They may have been deleted when their retention ended, so this does not show \
+             that there were none",
+            utc(before)
+        )
+    });
+    let confidential = answer.question().misses_confidential().then(|| query::CONFIDENTIAL.to_owned());
+
+    deleted.into_iter().chain(confidential).map(|text| ("not covered", text))
 }
 
 #[derive(Serialize)]
@@ -172,6 +184,7 @@ pub(super) struct AnswerJson<'a> {
     signed_by: Vec<&'a str>,
     signers_needed: u32,
     misses_confidential: bool,
+    may_lack_deleted_before: Option<String>,
     rests_on_old_keys: bool,
 }
 
@@ -191,6 +204,7 @@ pub(super) fn to_json(
         signed_by: answer.signers().collect(),
         signers_needed: valid.members.q,
         misses_confidential: answer.question().misses_confidential(),
+        may_lack_deleted_before: floor::may_lack_deleted(answer).map(utc),
         rests_on_old_keys: valid.rests_on_old_keys,
     })
 }

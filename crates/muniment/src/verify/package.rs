@@ -147,12 +147,16 @@ fn describe(package: &Package) -> Vec<Line> {
         lines.push(("question", query::in_words(question, utc)));
         lines
             .push(("answer", format!("{}, {}", words::records(package.matches(), 0), words::extent(answer))));
-        lines.extend(question.misses_confidential().then(|| ("not covered", query::CONFIDENTIAL.to_owned())));
+        lines.extend(answer::not_covered(answer));
     } else {
         lines.push(("question", "none: nothing proves that these records are complete".to_owned()));
     }
 
     lines.push(("receipts", words::records(package.case_records().count(), package.withheld())));
+    let confidential = package.confidential();
+    lines.extend(
+        (confidential > 0).then(|| ("content", format!("CONFIDENTIAL: {}", words::records(confidential, 0)))),
+    );
     lines.extend(
         package
             .stamps
@@ -274,6 +278,7 @@ struct RecordJson {
     matches: bool,
     proves_name: bool,
     withheld: bool,
+    confidential: bool,
     checkpoint_size: u64,
     corrected_by: Vec<u64>,
 }
@@ -284,6 +289,7 @@ fn record_json((leaf, row): (&LeafIndex, &Row)) -> RecordJson {
         matches: row.is_match,
         proves_name: row.is_name,
         withheld: row.is_withheld,
+        confidential: row.is_confidential,
         checkpoint_size: row.checkpoint.0,
         corrected_by: row.corrected_by.iter().map(|leaf| leaf.0).collect(),
     }

@@ -1,6 +1,7 @@
 //! Time stamps and packages, by the commands of `docs/evidence.md`.
 
 mod anchors;
+mod paperwork;
 mod report;
 mod tampering;
 mod transfers;

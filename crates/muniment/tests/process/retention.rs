@@ -11,6 +11,7 @@ mod holds;
 mod imports;
 mod node_reads;
 mod oversight;
+mod packages;
 mod remains;
 mod votes;
 

@@ -7,6 +7,7 @@ mod directory;
 pub(crate) mod entry;
 mod files;
 pub(crate) mod follow_up;
+pub(crate) mod licences;
 mod listing;
 pub(crate) mod manifest;
 pub(crate) mod parties;
@@ -67,6 +68,8 @@ pub struct Row {
     pub kind: u8,
     /// Whether only its stub is proven.
     pub is_withheld: bool,
+    /// Whether it is confidential, and the package has its content.
+    pub is_confidential: bool,
     /// The submitting bureau.
     pub submitter: BureauNumber,
     /// The size of its checkpoint.
@@ -100,6 +103,7 @@ pub struct Package {
     pub(crate) parties: BTreeSet<String>,
     pub(crate) catalogue: catalogue::Catalogue,
     pub(crate) follow_up: follow_up::FollowUp,
+    pub(crate) licences: licences::LicenceDecisions,
     corrections: Corrections,
     /// The official names that it proves.
     pub bureaus: Bureaus,
@@ -171,6 +175,12 @@ impl Package {
     #[must_use]
     pub fn matches(&self) -> usize {
         self.records.values().filter(|row| row.is_match).count()
+    }
+
+    /// The number of confidential records whose content it has.
+    #[must_use]
+    pub fn confidential(&self) -> usize {
+        self.records.values().filter(|row| row.is_confidential).count()
     }
 
     /// The number of records whose bodies are withheld.

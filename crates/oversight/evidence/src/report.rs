@@ -5,6 +5,7 @@ mod fields;
 mod follow_up;
 mod front;
 mod html;
+mod licence;
 mod names;
 mod record;
 mod summary;
@@ -46,6 +47,9 @@ pub fn write(
     let receipt = |leaf| package.receipt(leaf).map_err(io::Error::other);
 
     begin(page, front::result(package))?;
+    if let Some(mark) = front::confidential_mark(package) {
+        writeln!(page, "{mark}")?;
+    }
     writeln!(page, "{}", front::facts(package, &directory, verifier)?)?;
     writeln!(page, "{}{}", heading("有关单位", "Bureaus concerned"), directory.concerned())?;
     if has_names(package) {

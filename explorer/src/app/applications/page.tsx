@@ -94,7 +94,11 @@ function StateCard({ of, items }: Props): JSX.Element {
             <a href={thingHref("authorisation", of.grant)}>{text.toGrant}</a>
           </p>
         )}
-        {of.confidential && <p>{text.confidential}</p>}
+        {of.confidential && (
+          <p>
+            <b class="confidential">{text.confidential}</b>
+          </p>
+        )}
       </Notice>
       <Facts>
         <PartyFact field="provider" name={of.provider} />

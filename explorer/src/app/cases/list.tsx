@@ -65,7 +65,11 @@ function CaseFacts({ of }: { of: Case }): JSX.Element {
           <a href={thingHref("case", later.case)}>{`${text.case} ${later.case}`}</a>
         </Fact>
       ))}
-      {of.confidential && <Fact name={text.confidential}>{text.confidentialMeans}</Fact>}
+      {of.confidential && (
+        <Fact name={text.confidential}>
+          <span class="confidential">{text.confidentialMeans}</span>
+        </Fact>
+      )}
     </Facts>
   );
 }

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { CASES_TEXT } from "../../text/cases";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { SHELL_TEXT } from "../../text/shell";
+import { markedStem } from "../../ui/confidential";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
@@ -34,6 +35,10 @@ function CasesCard({
   const inState = (state: Filter): Case[] =>
     report.cases.filter((each) => state === "all" || each.state === state);
   const shown = byUrgency(inState(filter));
+  const stem = markedStem(
+    `cases-${filter}`,
+    shown.some(({ confidential }) => confidential),
+  );
   return (
     <Card title={text.cases}>
       <FilterButtons
@@ -48,7 +53,7 @@ function CasesCard({
         {shown.length > 0 && (
           <Download
             label={text.download}
-            file={() => csvFile(`cases-${filter}`, sheetOf(columns, shown), gaps(report.basis))}
+            file={() => csvFile(stem, sheetOf(columns, shown), gaps(report.basis))}
           />
         )}
       </div>

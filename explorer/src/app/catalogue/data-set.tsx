@@ -87,7 +87,11 @@ function EntryCard({ entry }: { entry: Entry }): JSX.Element {
   return (
     <Card title={text.now}>
       {entry.state === "withdrawn" && <Notice tone="bad" title={text.isWithdrawn} isState />}
-      {entry.confidential && <p>{text.confidential}</p>}
+      {entry.confidential && (
+        <p>
+          <b class="confidential">{text.confidential}</b>
+        </p>
+      )}
       <Facts>
         <DescriptionFacts of={entry} />
       </Facts>

@@ -7,6 +7,7 @@ import { useId, useState } from "preact/hooks";
 import { QuestionSchema } from "../../gen/muniment/v1/answer_pb";
 import type { Question } from "../../gen/muniment/v1/answer_pb";
 import { EXPORT_TEXT } from "../../text/console";
+import { markedStem } from "../../ui/confidential";
 import { Icon } from "../../ui/icon";
 import { useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
@@ -37,7 +38,8 @@ async function download(name: string, contents: Contents, stampsBy: number | und
   const { bytes, headers } = await post("export", request, new AbortController().signal);
   const listed = new TextDecoder().decode(parseBase64(headers.get("x-muniment-warnings") ?? "", "warnings"));
   const warnings = listed ? (JSON.parse(listed) as string[]) : [];
-  save({ name: `${name}.zip`, content: bytes });
+  const isConfidential = Number(headers.get("x-muniment-confidential")) > 0;
+  save({ name: `${markedStem(name, isConfidential)}.zip`, content: bytes });
   return { notStamped: Number(headers.get("x-muniment-not-stamped")), warnings };
 }
 

@@ -65,7 +65,11 @@ function StateCard({ grant, items }: { grant: Grant; items: readonly Item[] }): 
             <RiskLine risk={risk} grant={grant} />
           </p>
         ))}
-        {grant.confidential && <p>{text.confidential}</p>}
+        {grant.confidential && (
+          <p>
+            <b class="confidential">{text.confidential}</b>
+          </p>
+        )}
       </Notice>
       <Facts>
         <TermsFacts of={grant.terms} items={items} />

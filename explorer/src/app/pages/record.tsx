@@ -5,6 +5,7 @@ import { CASES_TEXT } from "../../text/cases";
 import { COMMON_TEXT } from "../../text/common";
 import { FINDING_TEXT } from "../../text/finding";
 import { RECORD_TEXT } from "../../text/record";
+import { markedStem, showsConfidential } from "../../ui/confidential";
 import { CorrectionNotes } from "../../ui/correction-notes";
 import { RecordFields } from "../../ui/fields";
 import { Card, Title } from "../../ui/layout";
@@ -97,6 +98,7 @@ function FollowUpCards({ leaf }: { leaf: Leaf }): JSX.Element {
 function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
   const [text, common] = [useText(RECORD_TEXT), useText(COMMON_TEXT)];
   const { leaf } = receipt;
+  const stem = markedStem(`record-${leaf.index}`, showsConfidential(leaf));
   return (
     <>
       <Card
@@ -130,7 +132,7 @@ function ReceiptView({ receipt }: { receipt: FetchedReceipt }): JSX.Element {
           <Card title={text.evidence}>
             <Download
               label={text.download}
-              file={() => ({ name: `record-${leaf.index}.receipt`, content: receipt.file })}
+              file={() => ({ name: `${stem}.receipt`, content: receipt.file })}
             />
             {/* A case has its own package, with its records. */}
             {leaf.record?.body.case !== "caseOpened" && (

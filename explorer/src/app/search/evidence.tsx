@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 
 import { SEARCH_TEXT } from "../../text/search";
+import { markedStem, showsConfidential } from "../../ui/confidential";
 import { useText } from "../../ui/preferences";
 import type { Answer } from "../data/answer";
 import { NAMES_MAX } from "../data/merged";
@@ -14,12 +15,10 @@ export function EvidenceFiles({
   answer: MergedAnswer;
 }): JSX.Element {
   const text = useText(SEARCH_TEXT);
-  const button = ({ verifier, file }: Answer, label: string, suffix: string): JSX.Element => (
-    <Download
-      label={label}
-      file={() => ({ name: `search-${verifier.checkpoint.size}${suffix}.answer`, content: file() })}
-    />
-  );
+  const button = ({ verifier, file, leaves }: Answer, label: string, suffix: string): JSX.Element => {
+    const stem = markedStem(`search-${verifier.checkpoint.size}${suffix}`, leaves.some(showsConfidential));
+    return <Download label={label} file={() => ({ name: `${stem}.answer`, content: file() })} />;
+  };
   const hasManyNames = Math.max(question.providers.length, question.consumers.length) > NAMES_MAX;
   if (parts.length === 1 && !hasPrefix) return button(parts[0], text.download, "");
   return (

@@ -9,6 +9,7 @@ import { FINDING_TEXT } from "../../text/finding";
 import { SEARCH_TEXT } from "../../text/search";
 import { grouped } from "../../text/table";
 import { AnswerReservations, LeafCount, QuestionFacts } from "../../ui/answer";
+import { markedStem, showsConfidential } from "../../ui/confidential";
 import { Fill, Members } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { Loading, Notice, Status } from "../../ui/status";
@@ -137,7 +138,11 @@ function Export({ answer, leaves }: { answer: MergedAnswer; leaves: readonly Lea
       ...(gap ? [text.why[gap].replace("{limit}", grouped(MATCHES_MAX))] : []),
       ...(views ? [] : [finding.failed]),
     ].map((why) => csv.incomplete + why);
-    return csvFile(`search-${treeSize}`, sheet(leaves, views), gaps);
+    return csvFile(
+      markedStem(`search-${treeSize}`, leaves.some(showsConfidential)),
+      sheet(leaves, views),
+      gaps,
+    );
   };
   return (
     <div class="actions">

@@ -9,6 +9,7 @@ import { OFFLINE_TEXT } from "../../text/offline";
 import { PACKAGE_TEXT } from "../../text/package";
 import { grouped } from "../../text/table";
 import { ConfidentialNote, QuestionFacts } from "../../ui/answer";
+import { ConfidentialNotice } from "../../ui/confidential";
 import { Icon } from "../../ui/icon";
 import { Bureau, Fill, Joined, Members, Quoted, Time } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
@@ -17,6 +18,7 @@ import { useText } from "../../ui/preferences";
 import { checkpointMs } from "../../ui/receipt";
 import { Notice } from "../../ui/status";
 import { toHex } from "../../verifier";
+import { DeletedNotice } from "../deleted-notice";
 import { FlagSummary, isFlagged } from "../flag-summary";
 import type { Verified } from "./check";
 import { NameTable } from "./names";
@@ -54,6 +56,7 @@ function Question({ of: { answer }, rows }: Props): JSX.Element {
         <b>{text.complete(rows.filter(({ isMatch }) => isMatch).length)}</b>{" "}
         <Fill text={common.extent} values={values} /> <Fill text={offline.answerMeaning} values={values} />
       </p>
+      <DeletedNotice answer={answer} />
       <ConfidentialNote question={question} />
     </>
   );
@@ -86,7 +89,7 @@ function Counts({ of, rows }: Props): JSX.Element {
         </Fact>
       )}
       <Fact name={common.cosigners}>
-        <Bureaus numbers={of.signers} />
+        <Members members={[...of.signers].sort((one, other) => one - other).map((bureau) => ({ bureau }))} />
       </Fact>
     </Facts>
   );
@@ -164,6 +167,7 @@ export function PackageCertificate({
         <Notice tone="good" title={`${text.valid} · ${common.records(rows.length)}`}>
           <p>{of.tokens.size > 0 ? `${text.meaning} ${text.stampsNotChecked}` : text.meaning}</p>
         </Notice>
+        <ConfidentialNotice leaves={rows} />
         {of.restsOnOldKeys && <Notice tone="warning" title={common.oldKeys} />}
         <h3>{common.question}</h3>
         <Question of={of} rows={rows} />

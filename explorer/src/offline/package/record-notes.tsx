@@ -4,7 +4,7 @@
 import type { JSX } from "preact";
 
 import { firstUncovered } from "../../package";
-import type { Package } from "../../package";
+import type { LicenceOfUse, Package } from "../../package";
 import { COMMON_TEXT } from "../../text/common";
 import { PACKAGE_TEXT } from "../../text/package";
 import { ConsentNote } from "../../ui/act";
@@ -13,12 +13,15 @@ import { useText } from "../../ui/preferences";
 import { Sentence } from "../../ui/sentence";
 import { consentOf, flagCodes, statedReply } from "../../verifier";
 import type { Leaf } from "../../verifier";
+import { Validity } from "../validity";
 import { ThirdPartyNote } from "./third-party-note";
 
 /** Flags about authorisations and licences, to which a bureau would be expected to reply. */
 const MISUSE_FLAG = /^[AL]\d/;
 /** How many of each bureau's latest replies, and of its cases and closings, stand beside one record. */
 const SHOWN_MAX = 6;
+/** How many of a licence's latest decisions are named beside one use. */
+const DECISIONS_MAX = 12;
 
 function isReply(leaf: Leaf): boolean {
   return statedReply(leaf) !== undefined;
@@ -36,14 +39,35 @@ function latest(followUps: readonly Leaf[]): Leaf[] {
   return [...followUps].reverse().filter(isKept).reverse();
 }
 
+function LicenceNotes({ licence: { decisions, coveredBy } }: { licence: LicenceOfUse }): JSX.Element {
+  const text = useText(PACKAGE_TEXT);
+  const { separator } = useText(COMMON_TEXT);
+  const named = [...(decisions.length > DECISIONS_MAX ? ["…"] : []), ...decisions.slice(-DECISIONS_MAX)];
+
+  return (
+    <>
+      {coveredBy !== undefined && (
+        <p>
+          <b>{text.coveredAfterwards(coveredBy)}</b>
+        </p>
+      )}
+      <p class="muted">{named.length > 0 ? text.decisions(named.join(separator)) : text.noDecisions}</p>
+    </>
+  );
+}
+
 export function RecordNotes({ of, from }: { of: Leaf; from: Package }): JSX.Element {
   const text = useText(PACKAGE_TEXT);
   const common = useText(COMMON_TEXT);
-  const consent = consentOf(of, useInEffect(of));
+  const current = useInEffect(of);
+  const consent = consentOf(of, current);
+  const licence = from.licences.ofUse(current);
 
   const all = from.followUps.of(of);
   const shown = latest(all);
-  const invitesReply = all.length > 0 || flagCodes(of.stub.verdict).some((code) => MISUSE_FLAG.test(code));
+  const isCovered = (code: string): boolean => code === "L01" && licence?.coveredBy !== undefined;
+  const isInQuestion = flagCodes(of.stub.verdict).some((code) => MISUSE_FLAG.test(code) && !isCovered(code));
+  const invitesReply = all.length > 0 || isInQuestion;
 
   const note = (followUp: Leaf): JSX.Element => {
     const uncovered = firstUncovered(followUp, from.corrections(of));
@@ -56,7 +80,9 @@ export function RecordNotes({ of, from }: { of: Leaf; from: Package }): JSX.Elem
   };
   return (
     <>
+      <Validity leaf={of} />
       <ConsentNote consent={consent} />
+      {licence && <LicenceNotes licence={licence} />}
       <ThirdPartyNote of={of} from={from} />
       {shown.length < all.length && <p class="muted">{text.earlier(all.length - shown.length)}</p>}
       {shown.map(note)}

@@ -51,6 +51,8 @@ struct Request {
 struct Exported {
     file: File,
     not_stamped: usize,
+    /// The number of confidential records whose content it has.
+    confidential: usize,
     warnings: Vec<String>,
 }
 
@@ -85,7 +87,7 @@ pub(super) async fn export(
     });
 
     let late = || Failure::refused(Code::Timeout, "the export took too long: select fewer records");
-    let Exported { file, not_stamped, warnings } =
+    let Exported { file, not_stamped, confidential, warnings } =
         tokio::time::timeout(TIMEOUT, result).await.map_err(|_| late())???;
     let bytes = file.metadata()?.len();
     tracing::info!(%tag, bytes, "exported");
@@ -98,6 +100,7 @@ pub(super) async fn export(
         .header(header::CONTENT_TYPE, "application/zip")
         .header(header::CONTENT_LENGTH, bytes)
         .header("x-muniment-not-stamped", not_stamped)
+        .header("x-muniment-confidential", confidential)
         .header("x-muniment-warnings", STANDARD.encode(serde_json::to_string(&Vec::from_iter(shortened))?));
     Ok(response.body(Body::from_stream(stream::try_unfold(file, next_chunk)))?)
 }
@@ -149,5 +152,10 @@ async fn write(console: &Console, request: &Request) -> Result<Exported, Failure
     };
     let (package, warnings) = Box::pin(muniment_evidence::export(client, wanted, &options)).await?;
     let warnings = omitted.into_iter().chain(warnings).collect();
-    Ok(Exported { file: File::open(&target)?, not_stamped: package.stamp_counts().not_stamped, warnings })
+    Ok(Exported {
+        file: File::open(&target)?,
+        not_stamped: package.stamp_counts().not_stamped,
+        confidential: package.confidential(),
+        warnings,
+    })
 }

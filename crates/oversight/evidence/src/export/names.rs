@@ -15,8 +15,7 @@ use crate::package::manifest::RECEIPTS_MAX;
 use crate::{Bureaus, Result};
 
 /// Returns the approvals of the parties' titles, and of the registration and current name of each bureau
-/// concerned, and the data sets' catalogue entries. Warns of bureaus without a name. One that only signs gets
-/// none, because each name takes a majority's receipts.
+/// that is concerned or may cosign, and the data sets' catalogue entries. Warns of concerned bureaus without a name.
 pub(super) async fn collect(
     client: &Client,
     options: &Options<'_>,
@@ -55,8 +54,11 @@ pub(super) async fn collect(
     let mut leaves = BTreeSet::new();
     let mut unnamed = Vec::new();
     leaves.extend(bureaus.titles.values().flat_map(|title| &title.leaves));
+    let members = roster.lists().iter().flat_map(|list| &list.members).map(|member| member.number);
     // Number 0 is the ledger itself.
-    for bureau in concerned.into_iter().filter(|bureau| bureau.0 != 0) {
+    for bureau in
+        members.chain(concerned.iter().copied()).filter(|bureau| bureau.0 != 0).collect::<BTreeSet<_>>()
+    {
         let mut own = bureaus.agreements.iter().filter(|agreement| agreement.bureau == bureau);
         let state = match client.bureau_state(bureau, options.freshness).await {
             Err(error) if error.reason() == Some(Reason::NotFound) => continue,
@@ -67,7 +69,7 @@ pub(super) async fn collect(
         match own.rfind(|agreement| agreement.name == state.name) {
             Some(current) => leaves
                 .extend(registration.into_iter().chain([current]).flat_map(|agreement| &agreement.leaves)),
-            None => unnamed.push(bureau.to_string()),
+            None => unnamed.extend(concerned.contains(&bureau).then(|| bureau.to_string())),
         }
     }
 
@@ -87,7 +89,7 @@ pub(super) async fn collect(
     let warning = (!unnamed.is_empty()).then(|| {
         format!(
             "the report will show only codes for the bureaus with these numbers, which have no official name: {}. \
-             The members give one by a `bureau_updated` record",
+             Propose one with `muniment bureau name`",
             unnamed.join(", ")
         )
     });

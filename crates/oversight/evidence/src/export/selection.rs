@@ -31,6 +31,8 @@ const CHANGES: [Kind; 4] = [
     Kind::AuthorisationResumed,
     Kind::AuthorisationRevoked,
 ];
+const OUTCOMES_OF_APPLICATIONS: [Kind; 3] =
+    [Kind::AuthorisationGranted, Kind::AuthorisationDenied, Kind::ApplicationWithdrawn];
 
 #[derive(Debug, Default)]
 pub(super) struct Selection {
@@ -68,7 +70,6 @@ impl Selection {
             )));
         }
 
-        self.cited.extend(found.record.as_ref().and_then(cited));
         if let Some(content) = found.record.as_ref().and_then(repetition_key) {
             self.by_content.entry(content).or_insert(found.leaf);
         }
@@ -76,8 +77,7 @@ impl Selection {
             self.subjects.push(found.clone());
         }
 
-        self.licences.add(found);
-        self.add(found);
+        self.add_with_paperwork(found);
         if self.leaves.len() > RECORDS_MAX {
             return Err(UsageError(format!(
                 "over {RECORDS_MAX} records are selected: export shorter periods, with --since and --until"
@@ -112,7 +112,7 @@ impl Selection {
             self.is_uncertain |= background.is_uncertain;
             self.lacks_expired |= background.lacks_expired;
             for corrected in &background.corrected {
-                self.add(corrected);
+                self.add_with_paperwork(corrected);
             }
 
             for found in &background.records {
@@ -127,8 +127,8 @@ impl Selection {
         Ok(None)
     }
 
-    /// Adds the decisions about licences whose use is flagged, the cited grants, the changes of all grants in
-    /// the selection, the corrections of all these, and their replies and cases. The question for grants and
+    /// Adds the decisions about the selection's licences and applications, the cited grants, the changes of all its
+    /// grants, the corrections of all these, and their replies and cases. The question for grants and
     /// corrections names only kinds, so any bureau may ask it, and it tells members nothing about the case.
     /// Returns warnings about what is left out.
     pub(super) async fn add_related(
@@ -139,15 +139,21 @@ impl Selection {
         let mut related = Related::default();
         let licences = std::mem::take(&mut self.licences);
         let add = |found: &LedgerRecord, root| {
-            if !self.leaves.contains_key(&found.leaf) {
+            if !self.leaves.contains_key(&found.leaf) && related.origin(found.leaf).is_none() {
                 related.add(found.leaf, found.stub.submitter, root);
                 self.since = self.since.into_iter().chain([found.stub.accepted_at]).min();
             }
         };
-        let lacking = Box::pin(licences.read(client, options, add)).await?;
+        let lacking = match Box::pin(licences.read(client, options, add)).await {
+            // The last surviving copy may be damaged elsewhere. What it still proves must be exportable.
+            Err(error) if options.is_stale() => {
+                vec![format!("the package may lack decisions about its licences: {error}")]
+            }
+            lacking => lacking?,
+        };
 
         let mut retries = Box::pin(self.retries(client, options)).await?;
-        let kinds = CHANGES.into_iter().chain([Kind::AuthorisationGranted, Kind::Corrected]);
+        let kinds = CHANGES.into_iter().chain(OUTCOMES_OF_APPLICATIONS).chain([Kind::Corrected]);
         let question =
             Question { kinds: kinds.map(|kind| kind.number().into()).collect(), ..Question::default() };
         let mut answer = options.ask(client, question).await?;
@@ -161,9 +167,11 @@ impl Selection {
                     related.add(key.0, key.1, root);
                 }
                 if found.stub.kind == Kind::AuthorisationGranted.number() {
-                    if self.cited.contains(&found.leaf) {
+                    if self.cited.contains(&found.leaf) || self.ends_selected_application(found) {
                         self.add(found);
                     }
+                } else if self.ends_selected_application(found) {
+                    self.add(found);
                 } else if let Some(root) = self.root_of(found, &related) {
                     related.add(found.leaf, found.stub.submitter, root);
                 }
@@ -202,7 +210,7 @@ impl Selection {
             .is_uncertain
             .then(|| format!("the package may lack decisions about its findings: {MAY_BE_DECIDED}"));
         let expired = self.lacks_expired.then(|| LACKS_EXPIRED.to_owned());
-        Ok([lacking, cut, corrected, uncertain, expired].into_iter().flatten().collect())
+        Ok(lacking.into_iter().chain([cut, corrected, uncertain, expired].into_iter().flatten()).collect())
     }
 
     /// The corrected copies of selected reports that are not selected themselves, by leaf and submitter, each
@@ -231,6 +239,26 @@ impl Selection {
     /// In ascending order.
     pub(super) fn leaves(&self) -> Vec<LeafIndex> {
         self.leaves.keys().copied().collect()
+    }
+
+    /// Adds a record, and notes the grant and the licence that it names.
+    fn add_with_paperwork(&mut self, found: &LedgerRecord) {
+        self.cited.extend(found.record.as_ref().and_then(cited));
+        self.licences.add(found);
+        self.add(found);
+    }
+
+    /// Whether a record approves, refuses or withdraws one of the selection's applications. A confidential one is left
+    /// out, since a package is made to be passed on.
+    fn ends_selected_application(&self, found: &LedgerRecord) -> bool {
+        let application = match found.record.as_ref().and_then(|record| record.body.as_ref()) {
+            Some(Body::AuthorisationGranted(grant)) => grant.application,
+            Some(Body::AuthorisationDenied(denial)) => denial.application,
+            Some(Body::ApplicationWithdrawn(withdrawal)) => withdrawal.application,
+            _ => None,
+        };
+        !found.stub.confidential
+            && application.is_some_and(|leaf| self.leaves.contains_key(&LeafIndex(leaf.index)))
     }
 
     fn add(&mut self, found: &LedgerRecord) {

@@ -14,6 +14,7 @@ use prost_reflect::{DescriptorPool, DynamicMessage};
 use serde_json::{Value, json};
 
 use super::follow_up::FollowUp;
+use super::licences::LicenceDecisions;
 
 fn record_of(json: &Value) -> Record {
     let pool = DescriptorPool::decode(FILE_DESCRIPTOR_SET).unwrap();
@@ -23,6 +24,7 @@ fn record_of(json: &Value) -> Record {
 
 fn found(leaf: u64, vector: &Value, accepted_at: UnixMillis) -> LedgerRecord {
     let record = record_of(&vector["record"]);
+    let accepted_at = vector["accepted_at_ms"].as_u64().map_or(accepted_at, UnixMillis);
     let is_raised =
         |flag: &Flag| vector["flags"].as_array().is_some_and(|all| all.contains(&json!(flag.code())));
 
@@ -62,12 +64,14 @@ fn the_shared_vectors_hold() {
 
         let mut corrections = Corrections::default();
         let mut follow_up = FollowUp::default();
+        let mut licences = LicenceDecisions::default();
         for (position, found) in records.iter().enumerate() {
             let submitter_of = |leaf| {
                 let earlier = records[..position].iter().find(|earlier| earlier.leaf == leaf);
                 earlier.map(|earlier| earlier.stub.submitter)
             };
             corrections.add(found);
+            licences.add(found.leaf, &found.stub, found.record.as_ref().unwrap());
             follow_up.add(found.leaf, &found.stub, found.record.as_ref().unwrap(), submitter_of);
         }
         for found in &records {
@@ -82,6 +86,10 @@ fn the_shared_vectors_hold() {
 
             assert_eq!(json!(Act::of(&found.stub, &in_effect)), vector["act"], "{what}");
             assert_eq!(json!(Consent::of(&found.stub, stated, &in_effect)), vector["consent"], "{what}");
+
+            let used = licences.of_use(found.leaf, &found.stub, &in_effect, |one, other| one == other);
+            let covered_by = used.and_then(|used| used.covered_by).map(|renewal| renewal.0);
+            assert_eq!(json!(covered_by), vector["covered_by"], "{what}");
 
             let beside = |(leaf, _): (LeafIndex, _)| {
                 let mut all = corrections.of(found).map(|correction| correction.leaf);

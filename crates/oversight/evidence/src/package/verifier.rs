@@ -52,6 +52,7 @@ impl Package {
             parties: BTreeSet::new(),
             catalogue: Catalogue::default(),
             follow_up: super::follow_up::FollowUp::default(),
+            licences: super::licences::LicenceDecisions::default(),
             corrections: Corrections::default(),
             bureaus: Bureaus::default(),
             roster,
@@ -202,6 +203,7 @@ impl Package {
         if let Some(record) = &proven.record {
             let submitter_of = |leaf| self.records.get(&leaf).map(|row| row.submitter);
             self.follow_up.add(proven.index, &proven.stub, record, submitter_of);
+            self.licences.add(proven.index, &proven.stub, record);
         }
 
         let (is_withheld, checkpoint) = (proven.body_withheld, proven.checkpoint.size);
@@ -214,6 +216,7 @@ impl Package {
             verdict: proven.stub.verdict,
             kind: proven.stub.kind,
             is_withheld,
+            is_confidential: proven.stub.confidential && !is_withheld,
             submitter,
             checkpoint,
             corrected_by: Vec::new(),

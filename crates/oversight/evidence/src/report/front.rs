@@ -7,10 +7,11 @@ use muniment_core::terms::Field;
 use muniment_core::v1::Question;
 use muniment_core::verify::Proven;
 use muniment_core::{BureauNumber, Verdict};
+use muniment_reader::floor;
 
 use super::bureaus::Directory;
 use super::html::{Html, Table};
-use super::{Verifier, fields, names, record};
+use super::{Verifier, fields, licence, names, record};
 use crate::package::parties::values;
 use crate::{Package, Row, StampCounts, Stamping};
 
@@ -20,7 +21,7 @@ const COLUMNS: [(&str, &str); 7] = [
     ("所报时间", "Claimed time"),
     ("提交单位", "Submitter"),
     ("提供方 → 使用方", "Provider → consumer"),
-    ("数据集", "Data set"),
+    ("数据集或证照", "Data set or licence"),
     ("标记等", "Flags"),
 ];
 
@@ -35,6 +36,16 @@ pub(super) fn result(package: &Package) -> Html {
             "Undecidable: the records are verified, but some time stamps are not.",
         ),
     }
+}
+
+/// The style sheet repeats it on every page.
+pub(super) fn confidential_mark(package: &Package) -> Option<Html> {
+    let count = package.confidential();
+    let text = Html::both(
+        format_args!("保密：本报告含有 {count} 条保密记录的内容。"),
+        format_args!("CONFIDENTIAL. Confidential records whose content this report shows: {count}."),
+    );
+    (count > 0).then(|| text.within("p", "result confidential"))
 }
 
 pub(super) fn facts(
@@ -125,6 +136,14 @@ fn completeness(answer: &AnswerVerifier) -> Html {
             "Every match among the ledger's first {size} records is listed; later ones are not covered."
         ),
     )];
+    lines.extend(floor::may_lack_deleted(answer).map(|before| {
+        let text = Html::both(
+            "不包括此时间之前入账的报告。它们可能已在保存期满后删除，不能据此认为没有发生：",
+            "Reports from before this time are not covered. They may have been deleted when their retention ended, so \
+             this does not show that there were none:",
+        );
+        text.then(&Html::short_time(before)).warning()
+    }));
     lines.extend(answer.question().misses_confidential().then(|| {
         Html::both(
             "按证照或主体标识查询时，不包括保密记录。",
@@ -249,6 +268,8 @@ pub(super) fn table_row(
     });
     let is_added = package.answer.is_some() && !row.is_match;
     let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
+        .chain(licence::of_use((package, directory), proven, found).as_ref().and_then(licence::remark))
+        .chain(row.is_confidential.then(record::confidential))
         .chain(super::third_party::remark(package, directory, proven))
         .chain(corrected)
         .chain(super::follow_up::remarks(package, proven))
@@ -257,13 +278,20 @@ pub(super) fn table_row(
         .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
         .chain(is_added.then(|| Html::both("附加", "added")));
 
+    let data_sets = values(found, Field::DataSet).into_iter().map(|code| directory.data_set(&code));
+    let licences = found.and_then(licence::number).map(Html::text);
+    let object = Html::joined(data_sets.chain(licences), ", ");
+
     let cells = [
         Html::text(proven.index),
         record::title(proven, found).within("div", "stacked"),
         record::claimed_time(proven, found, Html::short_time),
         directory.states(row.submitter),
         parties,
-        Html::joined(values(found, Field::DataSet).iter().map(|code| directory.data_set(code)), ", "),
+        Html::joined(
+            [object].into_iter().chain(licence::dates(proven).map(|dates| dates.within("div", ""))),
+            "",
+        ),
         Html::lines(remarks),
     ];
     Ok(Html::joined(cells.map(|cell| cell.within("td", "")), "").within("tr", ""))

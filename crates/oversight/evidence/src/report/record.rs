@@ -10,7 +10,7 @@ use muniment_reader::act::{Act, Consent};
 
 use super::bureaus::Directory;
 use super::html::{Html, Table};
-use super::{fields, follow_up, names, third_party};
+use super::{fields, follow_up, licence, names, third_party};
 use crate::{Package, Row, Stamping};
 
 pub(super) fn section(
@@ -24,6 +24,10 @@ pub(super) fn section(
     if package.answer.is_some() && !row.is_match {
         heading = heading
             .then(&Html::both("附加记录，不在查询结果中", "added, not in the answer").within("small", ""));
+    }
+
+    if row.is_confidential {
+        heading = heading.then(&confidential().within("small", ""));
     }
 
     let mut table = Table::default();
@@ -41,6 +45,9 @@ pub(super) fn section(
 
     table.row("时间戳", "Time stamp", stamp(package.stamps.get(&row.checkpoint)));
     table.row("标记", "Flags", flags(proven));
+    if let Some(used) = licence::of_use((package, directory), proven, in_effect.as_ref()) {
+        licence::add(&mut table, &used);
+    }
 
     if !row.corrected_by.is_empty() {
         let corrections = row.corrected_by.iter().map(|leaf| fields::record(leaf.0).warning());
@@ -63,6 +70,10 @@ pub(super) fn section(
         );
     }
     Ok(format!("<section>{}{table}</section>", heading.within("h3", "")))
+}
+
+pub(super) fn confidential() -> Html {
+    Html::both("保密", "Confidential").warning()
 }
 
 /// The time that one version of a record claims.
