@@ -53,7 +53,8 @@ pub(crate) fn compare(root: &Path, cases: &Path) -> Result<Outcome, String> {
 /// The pages in Chromium, against real ledgers.
 pub(crate) fn browser(root: &Path) -> Outcome {
     let test = || {
-        tools::debian_packages(&[("faketime", "faketime")], "faketime")?;
+        let packages = [("faketime", "faketime"), ("pdftotext", "poppler-utils")];
+        tools::debian_packages(&packages, "faketime and pdftotext")?;
         let mut playwright = with_programs(root, "browser", tools::long_programs()?)?;
         let Some([proxy, provider]) = login(root)? else {
             let skipped = Outcome::skipped(&"the console's login needs micromamba and Debian's packages");

@@ -115,7 +115,7 @@ pub(crate) const PARTS: &[Part] = &[
     part("monitoring", monitoring::test, "the alerts about findings and cases").local(&["Prometheus"]),
     part("web", explorer::browser, "the explorer, the console and the verifier in Chromium")
         .local(&[NPM, "oauth2-proxy", "Glewlwyd"])
-        .system(&["Chromium", "Glewlwyd's libraries", "faketime"]),
+        .system(&["Chromium", "Glewlwyd's libraries", "faketime", "pdftotext"]),
     part("province", province::short, "six bureaus with gateways and faults, against a known truth")
         .local(&[PYTHON])
         .system(PROVINCE),

@@ -13,6 +13,7 @@ export const PERSON_TEXT = table(
     checkScheme:
       "No record has this identifier. Before you seal the letter, check the part before the colon. Type an ID number without one.",
     letter: "Uses of your data and licences",
+    addressee: "Number ending in {ending}",
     opening:
       "To the person whose number ends in {ending}: at your request, {bureau} has searched its records of {years}.",
     years: (first: number, last: number) => (first === last ? String(first) : `${first} to ${last}`),
@@ -63,6 +64,7 @@ export const PERSON_TEXT = table(
     doubtfulScheme: "标识类型可能有误",
     checkScheme: "没有任何记录含有此标识。盖章前请核对冒号前的部分。身份证号码请直接输入，不加类型。",
     letter: "个人数据及证照使用情况告知书",
+    addressee: "证件号码尾号 {ending}",
     opening: "致证件号码尾号为 {ending} 的申请人：根据您的申请，{bureau}查询了{years}的记录。",
     years: (first, last) => (first === last ? ` ${first} 年` : ` ${first} 年至 ${last} 年`),
     found: (count) => (count === 0 ? "未查到使用记录。" : `共查到 ${grouped(count)} 次使用。`),

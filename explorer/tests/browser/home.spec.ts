@@ -1,34 +1,13 @@
 // Home, the report, licences and a person's request, as an ordinary bureau sees them in the sample.
 
-import type { Page } from "@playwright/test";
-
-import type { Reconciliation } from "../../src/app/generated/json";
 import { audit } from "../support/audit";
 import { goTo, link, localMonth, settled } from "../support/office";
 import { transferredBytes } from "../support/overview";
+import { asInProvince } from "../support/province";
 import { button } from "../support/writes";
 import { card, expect, fact, printedPages, test } from "./fixtures";
 
 const ISSUER = "Hefei Market Regulation Department";
-
-/** Has the sample's traffic look like a province's, with long names in all places that list some. */
-async function asInProvince(page: Page): Promise<void> {
-  await page.route("**/api/reconcile", async (route) => {
-    const report = (await (await route.fetch()).json()) as Reconciliation;
-    const pairs = Array.from({ length: 32 * 32 }, (_, at) => {
-      const volume = { exchanges: 9_000_000 + at, served: 9_000_000 + at };
-      return {
-        provider: 1 + (at % 32),
-        consumer: 1 + Math.floor(at / 32),
-        ...volume,
-        data_sets: [{ name: `dataset:set-${at}`, ...volume }],
-      };
-    });
-    const data_sets = pairs.flatMap((pair) => pair.data_sets);
-    const overview = { ...report.traffic.overview, pairs, data_sets };
-    await route.fulfill({ json: { ...report, traffic: { ...report.traffic, overview } } });
-  });
-}
 
 for (const locale of ["en", "zh-CN"]) {
   test.describe(locale, () => {

@@ -25,6 +25,9 @@ import { useDutyRow } from "./rows";
 
 const STATES = ["open", "overdue", "answered late", "never answered"] as const;
 
+/** More bureaus are printed in two columns, so that the report keeps to two pages. */
+const ONE_COLUMN_MAX = 6;
+
 /** One count, and the list behind it. */
 type Selection = Pick<Duty, "owed_by" | "state">;
 
@@ -39,7 +42,7 @@ function select(duties: readonly Duty[], { owed_by, state }: Selection): Duty[] 
   return duties.filter((duty) => duty.owed_by === owed_by && duty.state === state);
 }
 
-function DutyList({ duties }: { duties: readonly Duty[] }): JSX.Element {
+function DutyList({ duties, owedBy }: { duties: readonly Duty[]; owedBy: string }): JSX.Element {
   const text = useText(INBOX_TEXT);
   const sharing = useText(SHARING_TEXT);
   const rowOf = useDutyRow(false);
@@ -58,6 +61,7 @@ function DutyList({ duties }: { duties: readonly Duty[] }): JSX.Element {
   );
 
   const columns: Column<Duty>[] = [
+    { name: text.owedBy, cell: () => owedBy },
     { name: text.due, cell: (duty) => <span class="time">{rowOf(duty).due ?? "–"}</span> },
     { name: text.what, cell: what, isWide: true },
     { name: text.from, cell: (duty) => rowOf(duty).from },
@@ -109,8 +113,16 @@ function Counts({ duties }: { duties: readonly Duty[] }): JSX.Element {
 
   return (
     <>
-      <Table columns={columns} rows={bureaus} rowKey={String} />
-      {chosen && <DutyList key={JSON.stringify(chosen)} duties={select(duties, chosen)} />}
+      <div class={bureaus.length > ONE_COLUMN_MAX ? "punctuality long" : "punctuality"}>
+        <Table columns={columns} rows={bureaus} rowKey={String} />
+      </div>
+      {chosen && (
+        <DutyList
+          key={JSON.stringify(chosen)}
+          duties={select(duties, chosen)}
+          owedBy={nameOf(chosen.owed_by)}
+        />
+      )}
     </>
   );
 }

@@ -99,11 +99,18 @@ export function Letter({ bureau, ending, usage }: Props): JSX.Element {
   };
   return (
     <article class="card letter" aria-label={text.letter}>
-      <div class="card-head">
-        <b>{values.bureau}</b>
-        <span class="time">{localDate(Date.now())}</span>
-      </div>
-      <h2>{text.letter}</h2>
+      <header>
+        <div class="card-head">
+          <b>{values.bureau}</b>
+          <span class="time">{localDate(Date.now())}</span>
+        </div>
+        <div class="card-head">
+          <h2>{text.letter}</h2>
+          <span class="muted">
+            <Fill text={text.addressee} values={values} />
+          </span>
+        </div>
+      </header>
       <p>
         <Fill text={text.opening} values={values} /> <b>{text.found(usage.counts.uses)}</b>{" "}
         {checks > 0 && text.checks(checks)} {attempts > 0 && text.attempts(attempts)}
