@@ -59,7 +59,7 @@ pub(crate) async fn run(
     (key, dir): (ImportKey, &Path),
     observer: Arc<dyn Observer>,
 ) -> Result<Report, ImportError> {
-    let exported = ExportTime::admit(dir, &job)?;
+    let exported = ExportTime::check(dir, &job)?;
     let read_point = ReadPoint::of(&client.parties(Freshness::Linearizable).await?);
     let issuers = Issuers::read(client).await?;
     let department = Department::read(client, job.import.submitter).await?;
@@ -83,6 +83,13 @@ pub(crate) async fn run(
     };
     let (export, counts) = on_thread("the row reader", move || reader.read(&files)).await?;
     let is_whole = export.is_whole;
+
+    // An export that could not be read must not keep out the last intact one, which may have a revocation.
+    let has_good_row = counts.rows > problems.lock().unreadable;
+    let exported = exported.filter(|_| is_whole && has_good_row);
+    if let Some(exported) = &exported {
+        exported.admit()?;
+    }
 
     let (batches, mut planned) = mpsc::channel(1);
     let planning = on_thread("the comparison", move || plan_batches(export, &basis, &batches));

@@ -55,17 +55,12 @@ impl ExportTime {
         Ok(Some(Self { at, ordered_since, pauses, file }))
     }
 
-    /// Checks a job's export time, and keeps it in `dir`.
-    pub(super) fn admit(dir: &Path, job: &Job) -> Result<Option<Self>, ImportError> {
-        let Some(exported) = Self::check(dir, job)? else { return Ok(None) };
-
+    /// Keeps the time, so that older exports are refused. That must precede the export's first record.
+    pub(super) fn admit(&self) -> io::Result<()> {
         // After a crash in between, the first file alone is ignored.
-        let file = &exported.file;
-        write(&file.with_extension(SINCE), &[exported.ordered_since])?;
-        write(file, &[exported.at])?;
-        write(&file.with_extension(PAUSES), exported.pauses.as_flattened())?;
-
-        Ok(Some(exported))
+        write(&self.file.with_extension(SINCE), &[self.ordered_since])?;
+        write(&self.file, &[self.at])?;
+        write(&self.file.with_extension(PAUSES), self.pauses.as_flattened())
     }
 
     /// Keeps the time at which the import ended.
