@@ -1,10 +1,12 @@
 //! The parts of an `.xlsx` workbook, as a sheet's import reads them.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::{ErrorKind, Write as _};
 use std::path::Path;
 
-use muniment_log_parser::Table;
+use muniment_core::{BureauNumber, LedgerId, UnixMillis};
+use muniment_log_parser::{FileError, Import, IntakeError, List, ListRows, RowFault};
 use rawzip::{CompressionMethod, ZipArchiveWriter};
 use tempfile::TempDir;
 
@@ -20,6 +22,16 @@ const STYLES: &str = r#"<numFmts><numFmt numFmtId="164" formatCode="yyyy&quot;å¹
 <cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="164"/><xf numFmtId="165"/></cellXfs>"#;
 const SHEETS: &str =
     r#"<workbookPr date1904="0"/><sheets><sheet name="S" state="visible" r:id="r"/></sheets>"#;
+
+const LIST: List = List {
+    columns: &["state", "to"],
+    optional: &[],
+    bookkeeping: &[],
+    numeric: &["to"],
+    state: "state",
+    final_state: "revoked",
+    quota: Some("to"),
+};
 
 /// An input's files are the contents of the sheet, the styles, the shared strings and the workbook. The last three
 /// have defaults.
@@ -43,9 +55,12 @@ impl Target for Workbooks {
         );
         let merged = sheet(r#"<c r="A2" t="inlineStr"><is><t>revoked</t></is></c><c r="C4"><v>1E20</v></c>"#)
             + r#"<mergeCells><mergeCell ref="A2:B4"/></mergeCells>"#;
+        let struck = r#"<cols><col min="2" max="2" hidden="1" style="1"/></cols>"#.to_owned()
+            + &sheet(r#"<c r="A2" t="inlineStr"><is><r><rPr><strike/></rPr><t>revoked</t></r></is></c>"#)
+            + r#"<conditionalFormatting sqref="A2:B9"><cfRule dxfId="0"/></conditionalFormatting>"#;
         let with_all_parts = [&values, STYLES, STRINGS, SHEETS].map(str::as_bytes).join(&NEXT_FILE[..]);
 
-        vec![values.into(), formulas.into(), merged.into(), with_all_parts]
+        vec![values.into(), formulas.into(), merged.into(), struck.into(), with_all_parts]
     }
 
     fn invalid_seeds(&self) -> Vec<Vec<u8>> {
@@ -64,15 +79,17 @@ impl Target for Workbooks {
     fn check(&self, input: &[u8]) -> bool {
         let path = self.dir.path().join("workbook.xlsx");
         fs::write(&path, workbook(input).expect("memory is writable")).expect("the directory is writable");
-        let read = Table::bytes_of(&path);
+        let import = Import::new(LedgerId([9; 32]), BureauNumber(2), BTreeMap::new(), || UnixMillis(0));
+        let read = ListRows::open(&path, &[LIST], import);
         fs::remove_file(&path).expect("it was written");
 
         match read {
-            Ok(csv) => check_lines(&csv),
-            Err(error) => {
-                assert_eq!(error.kind(), ErrorKind::Unsupported, "{error} names no remedy");
+            Ok(rows) => check_rows(rows),
+            Err(FileError::Open { source, .. }) => {
+                assert_eq!(source.kind(), ErrorKind::Unsupported, "{source} names no remedy");
                 false
             }
+            Err(_) => false,
         }
     }
 }
@@ -81,23 +98,27 @@ fn sheet(cells: &str) -> String {
     format!("<sheetData>{HEADER}<row>{cells}</row></sheetData>")
 }
 
-/// No value may spill into another cell or row, so every line that is not blank has as many cells.
-fn check_lines(csv: &[u8]) -> bool {
-    let text = str::from_utf8(csv).expect("it is UTF-8");
-    assert!(!text.contains('\r'), "{text:?}");
+/// No value may spill into another cell or row. Returns whether any row was read.
+fn check_rows(rows: ListRows) -> bool {
+    let mut has_row = false;
 
-    let lines = text.strip_prefix('\u{feff}').expect("it has a mark").lines();
-    let widths = Vec::from_iter(lines.filter(|line| !line.is_empty()).map(count_cells));
-    assert!(widths.iter().all(|width| *width == widths[0]), "{text:?}");
-
-    Table::find(csv, "state").is_ok_and(|table| table.is_some_and(|table| table.rows().count() > 0))
-}
-
-fn count_cells(line: &str) -> usize {
-    assert!(line.matches('"').count().is_multiple_of(2), "a quote is open in {line:?}");
-
-    let outside_quotes = line.split('"').step_by(2);
-    1 + outside_quotes.map(|text| text.matches(',').count()).sum::<usize>()
+    for row in rows {
+        match row {
+            Ok(row) => {
+                assert!(!row.cells.iter().flatten().any(|cell| cell.contains(['\r', '\n'])), "{row:?}");
+                has_row = true;
+            }
+            Err(IntakeError::Row(error)) => {
+                let has_spilled = matches!(
+                    error.fault,
+                    RowFault::ColumnCount { .. } | RowFault::OpenQuote | RowFault::TextAfterQuote
+                );
+                assert!(!has_spilled, "{error}");
+            }
+            Err(IntakeError::File(_)) => {}
+        }
+    }
+    has_row
 }
 
 /// The zip file that an input stands for.

@@ -176,6 +176,9 @@ pub(crate) struct ImportArguments {
     /// `muniment authorisation list` needs none.
     #[arg(long, value_name = "MAPPING")]
     mapping: Option<PathBuf>,
+    /// The sheet to read in an .xlsx workbook. Default: the only visible one that has the columns.
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
     /// Write the plan for a catalogue or grants without being asked. Required without a terminal.
     #[arg(long)]
     yes: bool,
@@ -197,8 +200,8 @@ pub(crate) struct ImportArguments {
     tag_keys: Option<PathBuf>,
     /// When the licence registry was exported, such as 2026-12-16T01:00+08:00.
     ///
-    /// Suspensions that a row lacks then end at this time, and other holders take over. Older exports are refused
-    /// from now on.
+    /// Suspensions that a row lacks then end at this time, and other holders take over. Once an intact export was
+    /// read, older ones are refused.
     #[arg(long, value_name = "TIME", value_parser = muniment_reader::time_input::exact_time)]
     exported: Option<muniment_core::UnixMillis>,
     /// Stop at the first bad or refused row. By default, such rows are reported and skipped.

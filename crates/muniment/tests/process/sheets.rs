@@ -2,8 +2,10 @@
 
 mod formats;
 mod histories;
+mod looks;
 mod mapped;
 mod workbooks;
+mod written;
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -87,7 +89,7 @@ fn the_guide_s_weekly_routine_runs() {
     let step = |label: &str| {
         guide.split_once(&format!("```sh {label}\n")).unwrap().1.split_once("\n   ```").unwrap().0
     };
-    let edit = "sed -i s/2098-12-31T16:00:00.000Z/2099-06-30/ grants.csv";
+    let edit = "sed -i s/2098-12-31/2099-06-30/ grants.csv";
     let script = [step("export"), edit, &format!("{} --yes", step("import"))].join("\n");
 
     let path = format!("{}:/usr/bin:/bin", munimentd().parent().unwrap().display());
@@ -100,7 +102,7 @@ fn the_guide_s_weekly_routine_runs() {
         &output,
         "Plan: 1 to amend. Rows: 0 unchanged, 0 in conflict, 0 skipped.\nWrote 1 of 1 records",
     );
-    assert_has(&clerk.grants(), "2099-06-30T16:00:00.000Z");
+    assert_has(&clerk.grants(), ",2099-06-30,");
     assert_has(&clerk.ok("record import catalogue.csv"), "Plan: no change. Rows: 1 unchanged");
 }
 
@@ -130,7 +132,8 @@ fn nothing_is_written_without_consent_or_beside_a_rejected_row() {
         (",revokd,,bozhou,births,,,,aid,,,,,", "give in force, suspended or revoked"),
         (",expired,,bozhou,births,,,,aid,,,,,", "the end is not past"),
         ("77,,,bozhou,births,,,,aid,,,,,", "your bureau gave no such grant"),
-        (",,,bozhou,births", "it has 5 cells, and the header 14"),
+        (",,,bozhou,births", "5 columns where the header has 14"),
+        ("合计,,,,,,,,,\"1,250\",,,,", "a row of totals; remove it"),
     ] {
         let rejected = clerk.import(&format!("{good}{row}\n"), "--yes").expect_code(2);
         assert_has(&rejected.stderr, "sheet.csv: line 3");
@@ -197,6 +200,114 @@ fn a_list_changes_only_what_its_author_has_seen() {
         format!("{old_catalogue}deeds,,,,Mine,,,,,,,\n"),
     ] {
         assert_has(&clerk.import(&sheet, "--yes").expect_code(2).stdout, "Plan: no change");
+    }
+}
+
+#[test]
+fn a_row_without_a_version_only_narrows() {
+    let clerk = Clerk::among("3");
+    clerk.ok("catalogue publish deeds --title Deeds");
+    let row = ",,,bozhou,births,2026-01-01,2098-12-31,date,care,100,,no,,";
+    let import = |row: &str| clerk.import(&format!("{GRANTS}\n{row}\n"), "--yes -o json");
+
+    let leaf = json(&import(row).expect_code(0))["last_leaf"].clone();
+    let before = clerk.grants();
+
+    for (old, new, columns) in [
+        ("2098-12-31,date,care,100", ",,,", "`to`, `items`, `purposes`, `quota`"),
+        ("2098-12-31", "2099-01-01", "`to`"),
+        ("date", "date; place", "`items`"),
+        ("care,100", "aid,50", "`purposes`"),
+        ("100", "101", "`quota`"),
+        ("births", "births; deeds", "`data_sets`"),
+        (",,no", ",wuhu,yes", "`processor`, `onward`"),
+    ] {
+        let draft = row.replace(old, new);
+
+        for draft in [format!("{leaf}{draft}"), draft] {
+            let stderr = import(&draft).expect_code(2).stderr;
+            assert_has(
+                &stderr,
+                &format!("conflict: the row would allow more than the ledger does, in {columns}."),
+            );
+            assert_has(&stderr, &format!("`muniment authorisation amend {leaf}`"));
+        }
+    }
+    assert_eq!(clerk.grants(), before);
+
+    import(&row.replace("2098-12-31,date,care,100", "2097-12-31,date,care,50")).expect_code(0);
+    clerk.import(&clerk.grants().replace(",care,50,", ",care,500,"), "--yes").expect_code(0);
+    assert_has(&clerk.grants(), ",2097-12-31,date,care,500,");
+
+    let entry = |cells: &str| clerk.import(&format!("{CATALOGUE}\nwills,,,{cells},\n"), "--yes");
+    entry("conditional,Wills,by request,,,yes").expect_code(0);
+    assert_has(
+        &entry("unconditional,Wills,,,,no").expect_code(2).stderr,
+        "in `sharing`, `condition`, `personal_data`. It has no `version`",
+    );
+    entry("not shared,Last wills,by request,,,yes").expect_code(0);
+}
+
+#[test]
+fn a_list_has_the_days_that_a_clerk_would_type() {
+    let clerk = Clerk::new();
+    let periods = [
+        ("2026/3/4,2097/12/31", "2026-03-04,2097-12-31"),
+        ("2026/3/4 9:30,2097/12/31 17:00", "2026-03-04 09:30,2097-12-31 17:00"),
+        (
+            "2026-03-04T01:30:15Z,2097-12-31T09:00:00.250Z",
+            "2026-03-04T09:30:15+08:00,2097-12-31T17:00:00.250+08:00",
+        ),
+    ];
+    let rows = (0..)
+        .zip(periods)
+        .map(|(number, (typed, _))| format!(",,,bozhou,births,{typed},,use{number},,,,,\n"));
+    clerk.import(&format!("{GRANTS}\n{}", String::from_iter(rows)), "--yes").expect_code(0);
+    clerk.ok("authorisation grant --to bozhou --data-set births --purpose last --until 9999-12-31");
+
+    let listed = clerk.grants();
+    for (_, expected) in periods {
+        assert_has(&listed, &format!(",{expected},"));
+    }
+
+    // Lists of release 0.6.0 have every time in UTC.
+    let in_utc = listed
+        .replace(periods[0].1, "2026-03-03T16:00:00.000Z,2097-12-31T16:00:00.000Z")
+        .replace(periods[1].1, "2026-03-04T01:30:00.000Z,2097-12-31T09:00:00.000Z");
+    assert_has(&in_utc, ",9999-12-31T16:00:00.000Z,");
+
+    for sheet in [listed, in_utc] {
+        assert_has(&clerk.import(&sheet, "").expect_code(0).stdout, "Plan: no change. Rows: 4 unchanged");
+    }
+}
+
+#[test]
+fn a_file_has_the_same_fault_with_and_without_a_mapping() {
+    let clerk = Clerk::new();
+    clerk.write("mapping.toml", mapped::GRANTS.replace("\"until\"", "\"to\""));
+    let good = format!("{GRANTS}\n,,,bozhou,births,2026-01-01,,,care,,,,,\n");
+
+    for (file, expected) in [
+        (Vec::new(), "has no rows"),
+        (b"\xef\xbb\xbf\r\n".to_vec(), "has no rows"),
+        (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1\0\0".to_vec(), "Excel 97-2003 workbook"),
+        (b"<html><table></table></html>".to_vec(), "an HTML or XML document"),
+        (format!("{good},,,bozhou,births,2026").into(), "line 3: 6 columns where the header has 14"),
+        (format!("{good}总计：,,,,,,,,,7,,,,\n").into(), "line 3: a row of totals"),
+        (good.replace("basis", "To").into(), "unique column names"),
+        (
+            [good.as_bytes(), b",,,bozhou,births,2026-01-01,,,\xd2\xbd\xc1\xc6,,,,,\n"].concat(),
+            "line 3: not UTF-8",
+        ),
+    ] {
+        clerk.write("sheet.csv", file);
+
+        for options in ["", "--mapping mapping.toml"] {
+            assert_has(
+                &clerk.run(&format!("record import sheet.csv {options}")).expect_code(2).stderr,
+                expected,
+            );
+        }
     }
 }
 
@@ -271,6 +382,8 @@ fn ordinary_variants_give_the_clean_sheet_s_plan() {
                 ("date; place", "日期；place"),
                 ("12000", "\"12,000\""),
                 ("12000", "12000.0"),
+                ("12000", "１２０００"),
+                ("2099-12-31", "２０９９／１２／３１"),
                 ("in force", " In Force "),
                 (",births,", ",出生,"),
                 (",,bozhou", ",hefei,bureau:bozhou"),

@@ -36,14 +36,15 @@ impl Sheet {
     pub async fn plan(
         sharing: &Sharing<'_>,
         files: &[PathBuf],
-        mapping: Option<(&Mapping, &Import)>,
+        mapping: Option<&Mapping>,
+        import: &Import,
         observer: &dyn Observer,
     ) -> Result<Self, ImportError> {
         let mut reader = Reader::new(sharing, observer);
         for file in files {
             match mapping {
-                Some((mapping, import)) => reader.read_mapped(file, mapping, import)?,
-                None => reader.read_list(file)?,
+                Some(mapping) => reader.read_mapped(file, mapping, import)?,
+                None => reader.read_list(file, import)?,
             }
         }
 

@@ -7,6 +7,9 @@ use thiserror::Error;
 
 use crate::texts::TITLE_ROWS_MAX;
 
+const NOT_A_LIST: &str = "Without --mapping, the file must have the columns that `muniment catalogue list -o csv` or \
+     `muniment authorisation list -o csv` writes";
+
 /// Why a row, or the rest of a file, produced no record. Reading writes nothing.
 #[derive(Debug, Error)]
 pub enum IntakeError {
@@ -124,6 +127,9 @@ pub enum RowFault {
          `encoding_is_certain = true` and `refused` if it is a log in UTF-8 with invalid bytes from user input"
     )]
     NotUtf8,
+    /// A list's row is not valid UTF-8, and there is no mapping to name another encoding.
+    #[error("not UTF-8; save the sheet as \"CSV UTF-8\", or as .xlsx")]
+    ListNotUtf8,
     /// The row is not valid in the mapping's encoding.
     #[error(
         "not valid {encoding}, the mapping's encoding; correct `encoding`, or set `encoding_is_certain = \
@@ -217,6 +223,18 @@ pub enum RowFault {
          names and `encoding`"
     )]
     NoColumn,
+    /// The header of a file without a mapping has none of a list's columns.
+    #[error("has none of a list's columns. {NOT_A_LIST}")]
+    NoListColumn,
+    /// A column of a list is not in the header. A renamed one would lose a limit or a revocation.
+    #[error("has no column `{name}`. {NOT_A_LIST}")]
+    MissingListColumn {
+        /// The column's name in the list.
+        name: String,
+    },
+    /// The row sums up the others.
+    #[error("a row of totals; remove it")]
+    Totals,
     /// A CSV header below more title rows than are skipped.
     #[error("is on line {line}, below more than {TITLE_ROWS_MAX} title rows; remove the rows above it")]
     ManyTitles {
@@ -476,6 +494,20 @@ pub enum RowFault {
     Refused(String),
 }
 
+impl RowFault {
+    /// Whether a row is no header only because columns are missing.
+    pub(crate) const fn is_lack_of_columns(&self) -> bool {
+        matches!(
+            self,
+            Self::NoColumn
+                | Self::NoListColumn
+                | Self::MissingColumn { .. }
+                | Self::MissingListColumn { .. }
+                | Self::MissingRegisterColumn { .. }
+        )
+    }
+}
+
 /// Why a file cannot be read, or not any further. The rows before the error were returned.
 #[derive(Debug, Error)]
 pub enum FileError {
@@ -502,6 +534,12 @@ pub enum FileError {
         "{file}: has NUL bytes in place of rows, as an interrupted copy leaves them; fetch the file again"
     )]
     NulBytes {
+        /// The file's path, as given.
+        file: String,
+    },
+    /// A register's file is empty, or a registry has only a header.
+    #[error("{file}: has no rows, as a failed export leaves it; export it again, or leave the file out")]
+    NoRows {
         /// The file's path, as given.
         file: String,
     },
@@ -592,7 +630,11 @@ impl FileError {
     pub const fn is_unusable(&self) -> bool {
         matches!(
             self,
-            Self::Open { .. } | Self::Header { .. } | Self::Encoding { .. } | Self::Citation { .. }
+            Self::Open { .. }
+                | Self::NoRows { .. }
+                | Self::Header { .. }
+                | Self::Encoding { .. }
+                | Self::Citation { .. }
         )
     }
 }

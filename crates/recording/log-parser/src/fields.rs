@@ -121,6 +121,19 @@ pub(crate) fn whole_part(text: &str) -> Option<&str> {
     whole.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit()).then_some(whole)
 }
 
+/// A number or a time that was typed with full-width digits, in ASCII. Any other text stays as it is.
+pub(crate) fn with_ascii_digits(text: &str) -> Cow<'_, str> {
+    /// Unicode has the full-width forms in ASCII's order, this far above it.
+    const DISTANCE: u32 = '０' as u32 - '0' as u32;
+
+    let narrow = |character| match character {
+        '！'..='～' => char::from_u32(u32::from(character) - DISTANCE).unwrap_or(character),
+        _ => character,
+    };
+    let has_wide_digit = !text.is_ascii() && text.contains(|character| matches!(character, '０'..='９'));
+    if has_wide_digit { text.chars().map(narrow).collect() } else { text.into() }
+}
+
 /// The character that a decoder substitutes for invalid bytes.
 pub(crate) const LOST: char = '\u{fffd}';
 

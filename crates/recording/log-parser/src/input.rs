@@ -17,7 +17,6 @@ use crate::mapping::Mapping;
 use crate::objects::column;
 use crate::quotes::has_escaped_quote;
 use crate::texts::{Holes, take_marks_off};
-use crate::workbook;
 
 /// First bytes of files that are packed in other ways, and what to do with them.
 const PACKED: [(&[u8], &str); 6] = [
@@ -26,7 +25,10 @@ const PACKED: [(&[u8], &str); 6] = [
     (b"\x28\xb5\x2f\xfd", "compressed with zstd; decompress it first: `zstd -dk FILE`"),
     (b"BZh", "compressed with bzip2; decompress it first: `bzip2 -dk FILE`"),
     (b"PK\x03\x04", "a zip archive or a workbook; extract it, or save the sheet as CSV"),
-    (b"\xd0\xcf\x11\xe0", "an Excel 97-2003 workbook (.xls), or an encrypted one; save the sheet as CSV"),
+    (
+        b"\xd0\xcf\x11\xe0",
+        "an Excel 97-2003 workbook (.xls), or an encrypted one; save a log as CSV, and any other sheet as .xlsx",
+    ),
 ];
 /// How HTML, XML and web archives begin, in lower case. Web applications often name such exports `.xls`.
 const MARKUP: [&str; 9] =
@@ -192,16 +194,6 @@ fn surveyed(
     Ok((open(text)?, garbled))
 }
 
-/// Opens a workbook as CSV. `None` if the file is none.
-pub(crate) fn open_workbook(path: &Path) -> io::Result<Option<Opened>> {
-    // Opening a pipe twice could lose its start.
-    let file = path.is_file().then(|| File::open(path)).transpose()?;
-    let Some(file) = file.filter(workbook::is_workbook) else { return Ok(None) };
-
-    let text = Box::new(Cursor::new(workbook::to_csv(&file)?));
-    Opened::new(text, None, FileLayout::default()).map(Some)
-}
-
 /// Opens a text that is in memory. It is a container's log only if the mapping says so, because a guess would
 /// depend on how a log was split into texts.
 pub(crate) fn of_bytes(bytes: bytes::Bytes, mapping: &Mapping) -> io::Result<Opened> {
@@ -294,6 +286,11 @@ fn survey(text: Box<dyn BufRead + Send>, mapping: &Mapping) -> io::Result<Survey
 }
 
 impl Opened {
+    /// Opens the text of a workbook's sheet.
+    pub(crate) fn of_sheet(text: Vec<u8>) -> io::Result<Self> {
+        Self::new(Box::new(Cursor::new(text)), None, FileLayout::default())
+    }
+
     /// Refuses a document in HTML or XML.
     pub(crate) fn refuse_markup(&mut self) -> io::Result<()> {
         let head = self.text.fill_buf()?;

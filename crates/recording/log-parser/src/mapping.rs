@@ -7,6 +7,7 @@ mod condition;
 mod error;
 mod last_cell;
 mod licence;
+mod list;
 mod misshown;
 mod persons;
 mod planned;
@@ -31,6 +32,7 @@ use regex::bytes::Regex;
 
 use condition::Condition;
 pub use error::{MappingError, MappingFault};
+pub use list::List;
 pub(crate) use source::{Fault, Notes};
 use source::{Origin, Rule, Source};
 use template::Template;
@@ -100,6 +102,8 @@ pub struct Mapping {
     /// The rule for `subject_tags` or `holder_tag`, which is not among `rules`.
     persons: Option<Rule>,
     fields: Vec<String>,
+    /// The lists that it reads instead of making records. A mapping file has none.
+    lists: &'static [List],
     /// The default substitute for a text that the ledger refuses, if the source has none that it accepts.
     refused: Option<Template>,
     /// Whether the mapping's own texts in `equals` and `values` are the same in every release's spelling.
@@ -308,6 +312,9 @@ impl Mapping {
             reads_it && rule.target.path != REASON && !rule.sources.iter().any(is_fed)
         };
 
+        if self.reads_list() {
+            return !self.lists.iter().any(|list| list.optional.contains(&name.as_str()));
+        }
         self.is_for_licences() || self.is_sheet() && self.rules.iter().any(depends_on_it)
     }
 
@@ -397,8 +404,12 @@ impl Mapping {
         self.rules.iter().chain(&self.persons).find_map(|rule| rule.missing(fields, import))
     }
 
-    /// Whether a row has a time, whatever else is wrong with it.
+    /// Whether a row has a time, whatever else is wrong with it. A sheet's row has none if that is a constant.
     pub(crate) fn has_time(&self, fields: &Fields, import: &Import) -> bool {
+        if self.is_sheet() && self.time_fields().is_empty() {
+            return false;
+        }
+
         let mut times = self.rules.iter().filter(|rule| rule.target.path == "occurred_at");
         times.all(|rule| {
             rule.apply(fields, import, None, &mut Record::default(), &mut Notes::default()).is_ok()

@@ -5,9 +5,12 @@ mod encoding;
 mod header;
 mod import;
 mod iterator;
+mod list;
 mod reading;
 mod row;
+mod totals;
 mod values;
+mod workbook;
 mod zeroed;
 
 use std::borrow::Cow;
@@ -22,8 +25,10 @@ use muniment_core::Hash;
 
 use self::header::Header;
 pub use self::import::Import;
+pub use self::list::{ListRow, ListRows};
 use self::reading::Reading;
 pub use self::row::{EarlierTags, Former, Row};
+pub use self::workbook::Hidden;
 use self::zeroed::Zeroing;
 use crate::container::{Share, unwrap_line};
 use crate::digests::Digests;
@@ -31,8 +36,8 @@ use crate::error::{FileError, Position, RowFault};
 use crate::input::{self, Kept, Opened, Writing};
 use crate::lines::without_end;
 use crate::mapping::{Format, Mapping};
-use crate::quotes::Quotes;
 use crate::texts::RowReader;
+use crate::workbook::{Arrangement, file_at};
 
 /// The prefix of a position line in a rejects file. 32 letters from a to p follow, which encode the next
 /// row's position in its log.
@@ -51,6 +56,7 @@ pub struct Rows {
     mapping: Arc<Mapping>,
     texts: RowReader,
     header: Header,
+    arrangement: Arrangement,
     digests: Digests,
     bytes_read: Arc<AtomicU64>,
     /// Whether the rows come from a file or a pipe, which [`FileError::Encoding`] can end.
@@ -68,6 +74,8 @@ pub struct Rows {
     formatted_licence: Option<Position>,
     /// The first row whose reason was left out.
     lost_reason: Option<Position>,
+    /// The first licence's row that a workbook hides, wholly or in part. A sheet's plan marks each such row.
+    hidden_licence: Option<Position>,
     /// Whether rows come with [`Row::formers`].
     has_formers: bool,
     /// The number of the current row, or 0 before the first.
@@ -101,11 +109,13 @@ impl Rows {
         let unreadable = |source| open_error(&file, source);
         if mapping.is_register()
             && mapping.reads_csv()
-            && let Some(opened) = input::open_workbook(path).map_err(unreadable)?
+            && let Some(workbook) = file_at(path).map_err(unreadable)?
         {
-            let mut mapping = mapping.clone();
-            mapping.quotes = Some(Quotes::Doubled);
-            return Self::new(&file, opened, Arc::new(mapping), Arc::new(import));
+            return Self::of_workbook(&file, &workbook, mapping, import);
+        }
+        if import.sheet.is_some() {
+            let what = "--sheet needs an .xlsx workbook of entries, grants or licences; remove the option";
+            return Err(unreadable(io::Error::new(io::ErrorKind::Unsupported, what)));
         }
 
         let (mut opened, garbled) = input::open(path, mapping, &bytes_read).map_err(unreadable)?;
@@ -169,6 +179,7 @@ impl Rows {
             mapping,
             texts,
             header,
+            arrangement: Arrangement::default(),
             digests: Digests::new(),
             bytes_read: Arc::default(),
             is_file: false,
@@ -180,6 +191,7 @@ impl Rows {
             zeroing: Zeroing::NotFound,
             formatted_licence: None,
             lost_reason: None,
+            hidden_licence: None,
             has_formers: true,
             number: 0,
             skipped: 0,
@@ -195,10 +207,12 @@ impl Rows {
     }
 
     /// Sets whether the log may still grow, or was copied or compressed while it did. A last line without an
-    /// ending is then an unfinished row, in a registry only if it looks cut off. Rejects files never grow.
+    /// ending is then an unfinished row, in a registry only if it looks cut off. Rejects files never grow,
+    /// nor does a sheet in CSV: a spreadsheet saves it at once, and a person reads its plan.
     #[must_use]
     pub fn growing(mut self, may_grow: bool) -> Self {
-        self.may_grow = may_grow && self.rejects_marker.is_none();
+        let is_saved_whole = self.is_rejects_file() || self.mapping.is_sheet() && self.mapping.reads_csv();
+        self.may_grow = may_grow && !is_saved_whole;
         self
     }
 
@@ -348,12 +362,16 @@ impl Rows {
             format!("reasons that the ledger would refuse, such as those with personal data, were left out, first on {at}")
         });
 
+        let hidden =
+            self.hidden_licence.map(|at| format!("hidden rows and columns count too, first on {at}"));
+
         let warnings = self
             .header
             .warnings
             .iter()
             .chain(&formatted)
             .chain(&lost)
+            .chain(&hidden)
             .map(String::as_str)
             .chain(is_empty.then_some("it has no rows"));
         warnings.map(|warning| format!("{}: warning: {warning}", self.file)).collect()

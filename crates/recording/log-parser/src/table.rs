@@ -2,12 +2,7 @@
 
 mod rows;
 
-use std::fs::File;
-use std::io::{self, Read as _};
-use std::path::Path;
-
 use self::rows::Rows;
-use crate::workbook::{self, BYTES_MAX};
 
 /// The cell delimiters that spreadsheets use.
 const DELIMITERS: [u8; 3] = *b",;\t";
@@ -30,37 +25,12 @@ impl Table {
     /// What to say if a cell is needed that [`Self::is_unicode`] does not vouch for.
     pub const NOT_UNICODE: &str = "it is not UTF-8 text: save it as \"CSV UTF-8\"";
 
-    /// The bytes to parse for a CSV file or an `.xlsx` workbook.
-    ///
-    /// # Errors
-    /// If the file cannot be read, or is past a limit.
-    pub fn bytes_of(path: &Path) -> io::Result<Vec<u8>> {
-        let file = File::open(path)?;
-        if workbook::is_workbook(&file) {
-            return workbook::to_csv(&file);
-        }
-
-        let mut bytes = Vec::new();
-        if file.take(BYTES_MAX + 1).read_to_end(&mut bytes)? as u64 > BYTES_MAX {
-            return Err(io::Error::other(format!("it has over {} MiB; split it", BYTES_MAX >> 20)));
-        }
-        Ok(bytes)
-    }
-
     /// The header is the first line that has the first of the `expected` columns.
     ///
     /// # Errors
     /// The line at fault and the remedy.
     pub fn parse(bytes: &[u8], expected: &[&str]) -> Result<Self, String> {
         let first = expected[0];
-        let header = expected.join(",");
-        Self::find(bytes, first)?.ok_or_else(|| {
-            format!("no line has the column `{first}`: begin the file with the line `{header}`")
-        })
-    }
-
-    /// As [`Self::parse`], but `None` if no line has the column `first`.
-    pub fn find(bytes: &[u8], first: &str) -> Result<Option<Self>, String> {
         let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
         if text.contains('\0') {
             return Err(Self::NOT_UNICODE.to_owned());
@@ -78,7 +48,9 @@ impl Table {
         let headers = DELIMITERS.into_iter().filter_map(find_header);
         let best = headers.min_by_key(|(line, _, _, syntax)| (syntax.is_err(), *line));
         let Some((header_line, columns, delimiter, syntax)) = best else {
-            return Rows::new(&text, b',').finish().map(|()| None);
+            Rows::new(&text, b',').finish()?;
+            let header = expected.join(",");
+            return Err(format!("no line has the column `{first}`: begin the file with the line `{header}`"));
         };
         syntax?;
 
@@ -90,7 +62,7 @@ impl Table {
                 ));
             }
         }
-        Ok(Some(table))
+        Ok(table)
     }
 
     /// The rows below the header, each with its line. Blank rows and repeated headers are left out.

@@ -5,7 +5,8 @@
 //! both kinds of sheet take one path.
 //!
 //! A sheet may be older than the ledger. So a missing row ends nothing, and a row that would undo a later change is a
-//! conflict.
+//! conflict. So is a row that would allow more without saying which version it edits, and a hidden row that would do
+//! anything but stop an entry or a grant.
 
 pub mod catalogue;
 mod cells;
@@ -38,6 +39,8 @@ pub struct Row {
     pub cells: Vec<Option<String>>,
     /// Why cells cannot be read, by their position. That rejects the row only if it needs one of them.
     pub faults: BTreeMap<usize, String>,
+    /// Why a person does not see all of the row, in words that follow its place, such as `is hidden`.
+    pub hidden: Option<String>,
     /// The record that a mapping made of it. A new entry or grant takes its time, its actor and its settings.
     pub mapped: Option<Box<Record>>,
     /// What earlier imports may have made of it, with other spellings of its names.
@@ -91,6 +94,33 @@ impl Planned {
     fn or_refused(planned: Result<Self>) -> Result<Self> {
         planned.or_else(|error| refused(error).map(Self::of))
     }
+
+    /// Keeps only the drafts that stop an entry or a grant, if they come from a row that is hidden.
+    fn within_sight_of(mut self, row: &Row) -> Self {
+        let Some(hidden) = &row.hidden else { return self };
+        let is_stop = |draft: &Draft| {
+            matches!(
+                draft.record.body,
+                Some(
+                    Body::AuthorisationSuspended(_)
+                        | Body::AuthorisationRevoked(_)
+                        | Body::CatalogueWithdrawn(_)
+                )
+            )
+        };
+
+        if !self.drafts.iter().all(is_stop) {
+            self.drafts.retain(is_stop);
+            self.verdict = Verdict::Conflict(format!(
+                "{} {hidden}, and differs from the ledger: show all rows and columns, check it, and save the sheet",
+                row.place
+            ));
+        }
+        for draft in &mut self.drafts {
+            draft.warnings.push(format!("{} {hidden}", row.place));
+        }
+        self
+    }
 }
 
 fn refused(error: Error) -> Result<Verdict> {
@@ -109,7 +139,7 @@ impl Sharing<'_> {
         }
         draft.record.actor = Some(row.actor());
 
-        let supervisor = Cells { columns, row, listed: Vec::new() }.text(stamp::CONFIDENTIAL);
+        let supervisor = Cells { columns, row, listed: Vec::new() }.readable(stamp::CONFIDENTIAL)?;
         if !supervisor.is_empty() {
             self.make_confidential(&mut draft, &supervisor)?;
         }

@@ -42,6 +42,7 @@ pub(super) async fn import(
 
     let citations = arguments.citations.iter().cloned().collect();
     let mut import = Import::new(client.trust().ledger_id, submitter, citations, now);
+    import.sheet.clone_from(&arguments.sheet);
     if mapping.needs_tag_keys() != arguments.tag_keys.is_some() {
         let what =
             "--tag-keys and a mapping's `subject_tags` or `holder_tag` need each other: use both, or neither";

@@ -5,8 +5,8 @@ use std::fs;
 use serde_json::json;
 
 use super::{
-    HOLDER, REVOKED, SUSPENDED, VALID, command, expect, expect_line, mapping, report_use, resident, row, run,
-    start, status, submit, uses_of,
+    HEADER, HOLDER, REVOKED, SUSPENDED, VALID, command, expect, expect_line, mapping, report_use, resident,
+    row, run, start, status, submit, uses_of,
 };
 use crate::ledger::{Ledger, json, now_ms};
 use crate::muniment::{Ended, ended};
@@ -126,6 +126,40 @@ fn a_backlog_of_exports_is_followed_in_order() {
 
     let used = report_use(&ledger, "a", JUNE_2024_MS);
     assert_eq!(holders.map(|holder| uses_of(&ledger, &holder)), [vec![], vec![used], vec![]]);
+}
+
+#[test]
+fn an_export_that_says_nothing_does_not_keep_out_the_last_intact_one() {
+    let ledger = start("1");
+    let on_day = |day: u32| format!("--exported=2026-01-{day:02}T01:00+08:00");
+    expect(&run(&ledger, mapping(), &[row("a", VALID)], &[&on_day(1)]), [1, 0, 0, 0, 0]);
+
+    let bad_row = format!("{HEADER}{}", row("a", "soon,有效,,,"));
+    let cut = format!("{HEADER}{}b,tra", row("a", VALID));
+    for (content, expected) in [
+        ("", "has no rows, as a failed export leaves it"),
+        ("\u{feff}\r\n", "has no rows"),
+        (HEADER, "has no rows"),
+        ("<html>Bad gateway</html>", "an HTML or XML document"),
+        (bad_row.as_str(), "not a time"),
+        (cut.as_str(), "no line ending"),
+    ] {
+        fs::write(ledger.dir.join("failed.csv"), content).unwrap();
+        let stderr = ended(command(&ledger, mapping(), "failed.csv").arg(on_day(3))).expect_code(2).stderr;
+        assert!(stderr.contains(expected), "{content}: {stderr}");
+    }
+
+    fs::write(ledger.dir.join("failed.csv"), "").unwrap();
+    for other in ["failed.csv", "missing.csv"] {
+        run(&ledger, mapping(), &[row("a", VALID)], &[other, &on_day(3)]).expect_code(2);
+    }
+    ended(command(&ledger, mapping(), "failed.csv").arg("--dry-run")).expect_code(2);
+
+    expect(&run(&ledger, mapping(), &[row("a", REVOKED)], &[&on_day(2)]), [1, 0, 0, 0, 0]);
+    assert_eq!(status_now(&ledger, "a"), "revoked");
+
+    let older = run(&ledger, mapping(), &[row("a", VALID)], &[&on_day(1)]).expect_code(2);
+    assert!(older.stderr.contains("import that or a newer one"), "{}", older.stderr);
 }
 
 #[test]

@@ -12,7 +12,7 @@ const OTHER_VALUE: &str = "shows something other than its value";
 const PLAN: &str = "--dry-run";
 const MAPPED_PLAN: &str = "--mapping mapping.toml --dry-run";
 
-const LICENCES: &str = r#"name = "registry"
+pub(super) const LICENCES: &str = r#"name = "registry"
 format = "csv"
 kind = "licence_issued"
 historic = true
@@ -88,9 +88,8 @@ fn a_date_that_shows_only_in_part_is_rejected() {
     let start = import(&clerk, "purposes,from,until\ncare,{46023},", "17", MAPPED_PLAN);
     assert_rejected(start, "B2", PART_OF_DATE);
 
-    for (end, format) in [("{72655.375}", "yyyy-mm-dd"), ("{2098-12-01T00:00:00}", "mmm-yy")] {
-        assert_rejected(import(&clerk, &listed(end, "care", ""), format, PLAN), "G2", PART_OF_DATE);
-    }
+    let written_out = import(&clerk, &listed("{2098-12-01T00:00:00}", "care", ""), "mmm-yy", PLAN);
+    assert_rejected(written_out, "G2", PART_OF_DATE);
 }
 
 #[test]
@@ -104,7 +103,9 @@ fn a_whole_date_is_read_as_it_shows() {
     for format in ["14", "15", "31"].into_iter().chain(custom) {
         assert_has(&plan(&december, format).expect_code(0).stdout, "until 2098-12-01\n");
     }
-    assert_has(&plan("{2098-12-01T00:00:00}", "14").expect_code(0).stdout, "until 2098-12-01\n");
+    for end in ["{2098-12-01T00:00:00}", "{2098-12-01T09:00:00}", "{72655.375}"] {
+        assert_has(&plan(end, "14").expect_code(0).stdout, "until 2098-12-01\n");
+    }
 
     for format in ["22", "yyyy/m/d h:mm AM/PM", "yyyy-mm-dd hh:mm:ss"] {
         assert_has(&plan("{72655.375}", format).expect_code(0).stdout, "2098-12-01 09:00");

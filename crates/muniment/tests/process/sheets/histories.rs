@@ -51,6 +51,14 @@ struct Terms {
     to_ms: Option<u64>,
 }
 
+impl Terms {
+    fn is_within(&self, other: &Self) -> bool {
+        self.purposes.is_subset(&other.purposes)
+            && (other.quota == 0 || (1..=other.quota).contains(&self.quota))
+            && other.to_ms.is_none_or(|end_ms| self.to_ms.is_some_and(|own_ms| own_ms <= end_ms))
+    }
+}
+
 #[derive(Clone, Debug, PartialEq)]
 struct Grant {
     state: String,
@@ -290,6 +298,10 @@ impl Office {
             let purpose = own_purpose(&grant.terms);
             let is_gained = old.is_none_or(|old| own_purpose(&old.terms) != purpose);
             assert!(!(is_gained && stopped.contains(&purpose)), "a stopped grant has returned as {grant:?}");
+
+            let is_unversioned = !self.mapping.is_empty();
+            let is_widened = old.is_some_and(|old| !grant.terms.is_within(&old.terms));
+            assert!(!(is_unversioned && is_widened), "grant {leaf} was widened from {old:?} to {grant:?}");
 
             let left = rows_left.get_mut(&grant.terms.data_set).unwrap();
             *left = left.checked_sub(1).expect("no row gets a second grant");

@@ -72,13 +72,14 @@ fn a_row_amends_the_grant_with_its_start_and_doubles_no_other() {
     }
 
     clerk.import(&clerk.grants().replace(",open,", ",2098-12-31,"), "--yes").expect_code(0);
-    for second in ["audit", "\"audit,aid\""] {
+    for second in ["\"audit,aid\"", "aid"] {
         clerk
-            .import(&grants(&format!("care,2026-01-01,2099-12-31\n{second},2026-01-01,")), WRITE)
+            .import(&grants(&format!("care,2026-01-01,2097-12-31\n{second},2026-01-01,")), WRITE)
             .expect_code(0);
     }
     let listed = clerk.grants();
-    assert_has(&listed, "2099-12-31T16:00:00.000Z,,care,7,");
+    assert_has(&listed, "2097-12-31,,care,7,");
+    assert_has(&listed, ",open,,aid,");
     assert_eq!(listed.lines().count(), 3);
     assert_eq!(clerk.flags("--purpose aid --rows 1"), json!([]));
 }
@@ -212,7 +213,7 @@ fn a_row_replaces_no_term_of_a_grant_that_a_colleague_set() {
     assert_conflict("care,2026-01-01,");
     assert_conflict("care,2026-01-01,2026-06-30");
 
-    clerk.import(&clerk.grants().replace("2097-12-31T16:00:00.000Z", "2096-12-31"), "--yes").expect_code(0);
+    clerk.import(&clerk.grants().replace("2097-12-31", "2096-12-31"), "--yes").expect_code(0);
     clerk.import(&grants("care,2026-01-01,2095-12-31"), WRITE).expect_code(0);
 
     clerk.ok("authorisation amend --to bozhou --data-set births --until 2094-12-31");

@@ -17,12 +17,16 @@ fn workbook(sheets: &[&str], further: &[(&str, &str)]) -> Vec<u8> {
     styled_workbook("", sheets, further)
 }
 
-/// As [`workbook`]. Style 2 has `format`, which is a format's code or the number of a built-in one.
+/// As [`workbook`]. Style 2 has `format`, which is a format's code or the number of a built-in one. Style 3
+/// strikes out.
 pub(super) fn styled_workbook(format: &str, sheets: &[&str], further: &[(&str, &str)]) -> Vec<u8> {
     let id = format.parse().ok().filter(|id| *id > 0).unwrap_or(164_u32);
     let code = format.replace('"', "&quot;").replace('<', "&lt;");
     let formats = format!(r#"<numFmts><numFmt numFmtId="164" formatCode="{code}"/></numFmts>"#);
-    let styles = format!(r#"<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="{id}"/></cellXfs>"#);
+    let fonts = "<fonts><font/><font><strike/></font></fonts>";
+    let styles = format!(
+        r#"{fonts}<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="{id}"/><xf fontId="1"/></cellXfs>"#
+    );
 
     let numbers = 1..=sheets.len();
     let listed = String::from_iter(
@@ -107,6 +111,7 @@ fn a_list_that_libreoffice_has_saved_plans_no_change() {
         );
     }
     clerk.ok("authorisation grant --to wuhu --data-set births --item date --processor bozhou --onward");
+    clerk.ok("authorisation amend --to wuhu --until 2099-01-01T17:30");
     clerk.ok("authorisation suspend --to wuhu");
     clerk.write("grants.csv", clerk.grants());
     clerk.write("catalogue.csv", clerk.ok("catalogue list -o csv"));
@@ -157,12 +162,22 @@ fn a_workbook_gives_its_values_and_its_row_numbers() {
     for (unclear, expected) in [
         (wide, "line 5, field `until`"),
         (formula("C5", ""), "line 5, field `until`"),
-        (formula("A5", "<v>0</v>"), "line 5: column `purposes`"),
+        (formula("A5", "<v>0</v>"), "line 5, field `purposes`"),
         (sheet(&format!("{cells}{}", day("C5", 20_271_231))), "line 5, field `until`"),
     ] {
         assert_has(&import(&[&unclear]).expect_code(2).stderr, expected);
     }
-    assert_has(&import(&[&merged, &merged]).expect_code(2).stderr, "\"S1\" and \"S2\" both have values");
+    assert_has(
+        &import(&[&merged, &merged]).expect_code(2).stderr,
+        "\"S1\" and \"S2\" may both have the rows",
+    );
+
+    let notes = format!("<sheetData><row>{}</row></sheetData>", text("A1", "until"));
+    assert_has(&import(&[&notes, &notes]).expect_code(2).stderr, "none of the sheets");
+    assert_has(
+        &clerk.run("record import book.xlsx --sheet S2").expect_code(2).stderr,
+        "none of a list's columns",
+    );
 }
 
 #[test]

@@ -4,7 +4,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use muniment_core::v1::record::Body;
-use muniment_log_parser::{Import, IntakeError, Mapping, Misshown, Position, RowError, Rows, Status, Table};
+use muniment_log_parser::{
+    Import, IntakeError, List, ListRow, ListRows, Mapping, Misshown, Position, RowError, Rows, Status,
+};
 use muniment_reader::grant::GrantState;
 use muniment_sharing::Sharing;
 use muniment_sharing::sheet::{Row, STAMP, catalogue, grants};
@@ -16,8 +18,24 @@ use crate::{ImportError, Observer, Report};
 /// The most rows of one import. All are held in memory.
 const ROWS_MAX: usize = 500_000;
 
-const NOT_A_LIST: &str = "Without --mapping, the file must have the columns that `muniment catalogue list -o csv` or \
-     `muniment authorisation list -o csv` writes";
+const GRANTS: List = List {
+    columns: grants::COLUMNS,
+    optional: &STAMP,
+    bookkeeping: &["leaf", "reason", "version"],
+    numeric: &["leaf", "from", "to", "quota", "version"],
+    state: "state",
+    final_state: "revoked",
+    quota: Some("quota"),
+};
+const CATALOGUE: List = List {
+    columns: catalogue::COLUMNS,
+    optional: &STAMP,
+    bookkeeping: &["reason", "version"],
+    numeric: &["version"],
+    state: "state",
+    final_state: "withdrawn",
+    quota: None,
+};
 
 /// What a sheet lists.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -48,62 +66,33 @@ impl<'a> Reader<'a> {
         }
     }
 
-    pub(super) fn read_list(&mut self, file: &Path) -> Result<(), ImportError> {
-        let unusable =
-            |what: &dyn std::fmt::Display| ImportError::Unusable(format!("{}: {what}", file.display()));
-
-        let bytes = Table::bytes_of(file).map_err(|error| unusable(&error))?;
-        let table = Table::find(&bytes, "state").map_err(|fault| unusable(&fault))?;
-        let table = table.ok_or_else(|| unusable(&format_args!("it has no column `state`. {NOT_A_LIST}")))?;
-        if !table.is_unicode {
-            return Err(unusable(&format_args!("{}, or as .xlsx", Table::NOT_UNICODE)));
-        }
-        let positions = self.positions(&table).map_err(|fault| unusable(&fault))?;
-
+    pub(super) fn read_list(&mut self, file: &Path, import: &Import) -> Result<(), ImportError> {
+        let mut rows = ListRows::open(file, &[CATALOGUE, GRANTS], import.clone())?;
         let source = Arc::new(Source { file: file.to_owned(), header: Vec::new(), is_container_log: false });
-        for (line, mut cells) in table.rows() {
-            let at = Position { line: line as u64, events_before: 0 };
 
-            // An absent cell would mean "no limit".
-            if positions.iter().flatten().any(|position| *position >= cells.len()) {
-                let counts = format!("{} cells, and the header {}", cells.len(), table.columns.len());
-                self.reject(&format_args!(
-                    "{}: {at}: it has {counts}: add the missing ones",
-                    file.display()
-                ))?;
-                continue;
+        if let Some(list) = rows.list() {
+            let register = if *list == GRANTS { Register::Grants } else { Register::Catalogue };
+            if *self.register.get_or_insert(register) != register {
+                let remedy = "import the catalogue first, and then the grants";
+                return Err(ImportError::Unusable(format!("{}: {remedy}", file.display())));
             }
-
-            let cells = positions.iter().map(|position| position.map(|at| std::mem::take(&mut cells[at])));
-            let cells = Vec::from_iter(cells);
-
-            let fault_of =
-                |(at, cell): (usize, &Option<String>)| Some((at, Misshown::of(cell.as_ref()?)?.to_string()));
-            let faults = cells.iter().enumerate().filter_map(fault_of).collect();
-            self.add(&source, at, Row { cells, faults, ..Row::default() })?;
         }
-        Ok(())
-    }
 
-    /// Where a table has each of its list's columns. A renamed one would lose a limit or a revocation.
-    fn positions(&mut self, table: &Table) -> Result<Vec<Option<usize>>, String> {
-        let has_grants = table.column("grantee")?.or(table.column("data_sets")?).is_some();
-        let (register, columns) = if has_grants {
-            (Register::Grants, grants::COLUMNS)
-        } else {
-            (Register::Catalogue, catalogue::COLUMNS)
-        };
-
-        let position = |name: &&str| match table.column(name)? {
-            None if !STAMP.contains(name) => Err(format!("it has no column `{name}`. {NOT_A_LIST}")),
-            found => Ok(found),
-        };
-        let positions = columns.iter().map(position).collect::<Result<_, _>>()?;
-
-        if *self.register.get_or_insert(register) != register {
-            return Err("import the catalogue first, and then the grants".to_owned());
+        for row in rows.by_ref() {
+            match row {
+                Ok(ListRow { at, cells, hidden }) => {
+                    let fault_of = |(position, cell): (usize, &Option<String>)| {
+                        Some((position, Misshown::of(cell.as_ref()?)?.to_string()))
+                    };
+                    let faults = cells.iter().enumerate().filter_map(fault_of).collect();
+                    let hidden = hidden.map(|hidden| hidden.to_string());
+                    self.add(&source, at, Row { cells, faults, hidden, ..Row::default() })?;
+                }
+                Err(IntakeError::Row(error)) => self.reject(&error)?,
+                Err(IntakeError::File(error)) => return Err(error.into()),
+            }
         }
-        Ok(positions)
+        Ok(rows.warnings().iter().try_for_each(|warning| self.observer.note(warning))?)
     }
 
     pub(super) fn read_mapped(
@@ -115,7 +104,7 @@ impl<'a> Reader<'a> {
         let mut rows = Rows::open(file, mapping, import.clone())?.growing(true);
         let source = Source::new(file, &rows);
 
-        for row in rows.by_ref() {
+        while let Some(row) = rows.next() {
             match row {
                 Ok(row) if row.is_unfinished => {
                     self.reject(&RowError::unfinished(&file.display().to_string(), row.at))?
@@ -123,7 +112,8 @@ impl<'a> Reader<'a> {
                 Ok(muniment_log_parser::Row { unwritable: Some(error), .. }) => self.reject(&error)?,
                 Ok(row) => {
                     let at = row.at;
-                    let row = self.row_of(row, mapping);
+                    let hidden = rows.hidden().map(|hidden| hidden.to_string());
+                    let row = Row { hidden, ..self.row_of(row, mapping) };
                     self.add(&source, at, row)?;
                 }
                 Err(IntakeError::Row(error)) => self.reject(&error)?,

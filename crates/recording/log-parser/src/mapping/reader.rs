@@ -153,6 +153,7 @@ fn mapping(table: &DeTable<'_>, text: &str) -> Located<Mapping> {
         ends,
         persons: None,
         fields,
+        lists: &[],
         numbered_list: None,
         compares_plain_texts: false,
         compared_fields: Vec::new(),

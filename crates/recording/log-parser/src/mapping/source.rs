@@ -13,7 +13,7 @@ use super::template::{EMPTY, Template};
 use super::time::TimeRule;
 use crate::checked::{Checked, Decision};
 use crate::error::RowFault;
-use crate::fields::{Fields, items, scalar_text, whole_part};
+use crate::fields::{Fields, items, scalar_text, whole_part, with_ascii_digits};
 use crate::grant::{Allowance, Fit, Grant};
 use crate::rows::Import;
 use crate::spelling::decode_path;
@@ -376,6 +376,7 @@ impl Source {
             Ok(if has_layout { cells::one_line(&text) } else { text.into_owned() })
         };
         let is_grant = matches!(record.body, Some(Body::AuthorisationGranted(_)));
+        let value = &*with_plain_digits(target, value);
 
         match target.slot {
             Slot::Text(set) => {
@@ -476,6 +477,16 @@ impl Source {
     }
 }
 
+/// A value for a target. Only numbers and times may be respelled: a licence's number can have full-width digits.
+fn with_plain_digits(target: Target, value: &Value) -> Cow<'_, Value> {
+    let is_numeric = matches!(target.slot, Slot::Number(_) | Slot::Time(_) | Slot::Start(_) | Slot::End(_));
+
+    match value.as_str().filter(|_| is_numeric).map(with_ascii_digits) {
+        Some(Cow::Owned(text)) => Cow::Owned(text.into()),
+        _ => Cow::Borrowed(value),
+    }
+}
+
 fn filled(template: &Template, fields: &Fields) -> Result<Value, Fault> {
     template.fill(fields).map(Value::from)
 }
@@ -499,7 +510,9 @@ fn number(value: &Value) -> Result<u64, RowFault> {
     let text = whole_part(&text).unwrap_or(&text);
     let digits = text.strip_prefix('-').unwrap_or(text);
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
-        return Err(RowFault::WrongType { expected: "a whole number" });
+        // `0,250` has a decimal comma.
+        let grouped = cells::whole_number(text).filter(|_| !text.starts_with('0'));
+        return grouped.ok_or(RowFault::WrongType { expected: "a whole number" });
     }
     text.parse().map_err(|_| RowFault::OutOfRange { expected: "0 to 18446744073709551615" })
 }

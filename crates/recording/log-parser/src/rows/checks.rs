@@ -1,5 +1,6 @@
 //! Checks whether a row is truncated, two rows in one, or other program output.
 
+use muniment_core::Kind;
 use serde::de::IgnoredAny;
 
 use super::{Rows, without_padding};
@@ -36,15 +37,21 @@ impl Rows {
             return true;
         }
 
-        // A person reads a sheet's plan before anything is written.
-        if self.mapping.is_sheet() {
-            return false;
-        }
-
         let is_closed_by_quote = text.ends_with(b"\"");
         let may_be_cut =
             |column: &String| self.mapping.may_be_cut(column, self.last_cell(), self.last_cell_bytes);
         !is_closed_by_quote && self.header.names.last().is_some_and(may_be_cut)
+    }
+
+    /// Whether a register's file, read to its end, is what a failed export leaves. A registry has licences, while any
+    /// other register may be a header alone.
+    pub(super) fn is_failed_export(&self) -> bool {
+        let has_no_rows = self.number + self.skipped == 0;
+        let is_blank =
+            if self.mapping.reads_csv() { self.header.text.is_empty() } else { self.bytes_read() == 0 };
+        let is_registry = self.mapping.kind() == Kind::LicenceIssued;
+
+        self.mapping.is_register() && !self.is_rejects_file() && has_no_rows && (is_blank || is_registry)
     }
 
     /// The last cell of the current CSV row.

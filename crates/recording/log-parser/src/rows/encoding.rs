@@ -95,7 +95,9 @@ impl Rows {
 
     fn encoding_fault(&self) -> RowFault {
         let encoding = self.texts.encoding;
-        if encoding == UTF_8 {
+        if self.mapping.reads_list() {
+            RowFault::ListNotUtf8
+        } else if encoding == UTF_8 {
             RowFault::NotUtf8
         } else {
             RowFault::InvalidEncoding { encoding: encoding.name() }

@@ -7,9 +7,10 @@ use crate::csv_parser::CsvParser;
 use crate::error::{FileError, RowFault};
 use crate::fields::Fields;
 use crate::lines::without_end;
-use crate::mapping::Mapping;
+use crate::mapping::{List, Mapping};
 use crate::spelling::{Spelling, column_name};
 use crate::texts::{RowReader, TITLE_ROWS_MAX};
+use crate::workbook::unmarked;
 
 /// The most characters of a header that an error shows.
 const SHOWN_MAX: usize = 200;
@@ -25,6 +26,8 @@ pub(super) struct Header {
     pub(super) names: Vec<String>,
     /// Like `names`, but only the columns that release 0.1.0 found: those spelled exactly as in the mapping.
     pub(super) exact_names: Vec<String>,
+    /// The list that has these columns, if the file needs no mapping.
+    pub(super) list: Option<&'static List>,
     pub(super) warnings: Vec<String>,
 }
 
@@ -51,11 +54,7 @@ impl Header {
                 // A data row above the header is not a title, and skipping it would lose it.
                 Ok(header) if titles.iter().any(|(title, _)| header.is_row(title, mapping, import)) => break,
                 Ok(header) => return Ok(header.with_titles(titles.len())),
-                Err(
-                    what @ (RowFault::NoColumn
-                    | RowFault::MissingColumn { .. }
-                    | RowFault::MissingRegisterColumn { .. }),
-                ) => titles.push((cells, what)),
+                Err(what) if what.is_lack_of_columns() => titles.push((cells, what)),
                 Err(_) if titles.iter().any(|(_, what)| *what != RowFault::NoColumn) => break,
                 Err(what) if titles.is_empty() || texts.columns().is_some() => {
                     return Err(faulty(file, mapping, &cells, what));
@@ -95,13 +94,17 @@ impl Header {
         mapping: &Mapping,
         import: &Import,
     ) -> Result<Self, RowFault> {
-        let wanted = mapping.fields();
+        let list = mapping.list_in(cells);
+        let is_wanted = |name: &&String| list.is_none_or(|list| list.columns.contains(&name.as_str()));
+        let wanted = Vec::from_iter(mapping.fields().iter().filter(is_wanted).cloned());
         let exact =
             |cell: &[u8]| wanted.iter().find(|name| name.as_bytes() == cell).cloned().unwrap_or_default();
 
         let exact_names: Vec<String> = cells.iter().map(|cell| exact(cell)).collect();
         let mut names = exact_names.clone();
-        for name in wanted.iter().filter(|name| !exact_names.contains(name)) {
+
+        // A sheet with both `to` and `To` is refused, since the limit may be in either.
+        for name in wanted.iter().filter(|name| mapping.is_sheet() || !exact_names.contains(name)) {
             for (unnamed, cell) in names.iter_mut().zip(cells).filter(|(found, _)| found.is_empty()) {
                 if comparable(cell, mapping) == comparable(name, mapping) {
                     unnamed.clone_from(name);
@@ -135,11 +138,11 @@ impl Header {
 
         let warn =
             |name: &String| format!("the header has no column `{name}`, so that is absent from every row");
-        let warnings = lacking.into_iter().map(warn).collect();
+        let warnings = lacking.into_iter().filter(|_| list.is_none()).map(warn).collect();
 
         let legacy = texts.table().and_then(|table| table.as_legacy(texts.text()));
         let exact_names = legacy.map_or(exact_names, |table| table.columns().map(exact).collect());
-        Ok(Self { text: without_end(&texts.raw).to_vec(), names, exact_names, warnings })
+        Ok(Self { text: without_end(&texts.raw).to_vec(), names, exact_names, list, warnings })
     }
 
     fn with_titles(mut self, titles: usize) -> Self {
@@ -160,15 +163,24 @@ impl Header {
 }
 
 /// A column's name as it is compared. Registries write brackets in either width. For a log, finding a further
-/// column would change the records of rows that were imported before.
+/// column would change the records of rows that were imported before. A column whose name is struck out still has
+/// the values that a person sees.
 fn comparable(name: impl AsRef<[u8]>, mapping: &Mapping) -> String {
     let name = column_name(name);
-    if mapping.is_register() { name.replace('（', "(").replace('）', ")") } else { name }
+    if mapping.is_register() { unmarked(&name).replace('（', "(").replace('）', ")") } else { name }
 }
 
 fn faulty(file: &str, mapping: &Mapping, cells: &[Vec<u8>], what: RowFault) -> FileError {
     // If the file has no header, these cells are a row, with a person's identifier.
     let cells = if mapping.needs_tag_keys() { &[] } else { cells };
     let found: String = String::from_utf8_lossy(&cells.join(&b", "[..])).chars().take(SHOWN_MAX).collect();
+
+    let what = match what {
+        RowFault::NoColumn if mapping.reads_list() => RowFault::NoListColumn,
+        RowFault::MissingRegisterColumn { name } if mapping.reads_list() => {
+            RowFault::MissingListColumn { name }
+        }
+        what => what,
+    };
     FileError::Header { file: file.to_owned(), what, found }
 }

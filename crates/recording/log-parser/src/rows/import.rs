@@ -29,6 +29,8 @@ pub struct Import {
     pub ownerless_grants: BTreeMap<(String, String), LeafIndex>,
     /// The submitter's tag keys, if the mapping tags persons.
     pub tag_keys: Option<Arc<TagKeys>>,
+    /// The sheet to read in each workbook. By default, it is the one that has the columns.
+    pub sheet: Option<String>,
     /// The importer's clock, for rejecting future times. It is read for each row, as imports may take days.
     pub now: fn() -> UnixMillis,
 }
@@ -54,6 +56,7 @@ impl Import {
             unlisted_grantors: Vec::new(),
             ownerless_grants: BTreeMap::new(),
             tag_keys: None,
+            sheet: None,
             now,
         }
     }

@@ -18,6 +18,18 @@ impl Iterator for Rows {
             return Some(Ok(self.row(reading, self.number, self.ended)));
         }
 
+        self.next_as(|rows, number, is_unfinished| {
+            Ok(rows.record()?.map(|reading| rows.row(reading, number, is_unfinished)))
+        })
+    }
+}
+
+impl Rows {
+    /// Advances to the next row that `read` does not skip. `read` gets the row's number, and whether it is unfinished.
+    pub(super) fn next_as<T>(
+        &mut self,
+        read: impl Fn(&mut Self, u64, bool) -> Result<Option<T>, Fault>,
+    ) -> Option<Result<T, IntakeError>> {
         let mut position_line = Vec::new();
         while !self.ended {
             let found = match self.texts.advance() {
@@ -25,6 +37,9 @@ impl Iterator for Rows {
                 // A log may be allocated ahead of its rows, but an export is written at once.
                 Ok(None) if self.mapping.is_register() && self.holes() > 0 => {
                     return Some(Err(self.stop(|file, _| FileError::NulBytes { file })));
+                }
+                Ok(None) if self.is_failed_export() => {
+                    return Some(Err(self.stop(|file, _| FileError::NoRows { file })));
                 }
                 Ok(None) => break,
                 Err(source) => {
@@ -80,18 +95,14 @@ impl Iterator for Rows {
                 continue;
             }
 
-            let found = match self.texts.origin.is_incomplete {
-                // A complete JSON object can lack only its line ending, because the program crashed.
-                true if !self.is_whole_object() => Err(RowFault::IncompleteLine),
-                _ if self.texts.origin.is_ambiguous => Err(RowFault::AmbiguousLine),
-                _ if may_be_tail => Err(RowFault::MayBeTail),
-                _ if found.is_ok() && self.may_lack_beginning() => Err(RowFault::AfterNulBytes),
-                _ if is_unfinished && found == Err(RowFault::OpenQuote) => Err(RowFault::OpenQuoteAtEnd),
-                _ => found.and_then(|()| self.check_one_row()),
-            };
+            let found = self.check_whole(found, may_be_tail, is_unfinished).map_err(|fault| (None, fault));
+            let row = found.and_then(|()| {
+                let row = read(self, number, is_unfinished);
+                row.map_err(|fault| if self.is_totals() { (None, RowFault::Totals) } else { fault })
+            });
 
-            let row = match found.map_err(|fault| (None, fault)).and_then(|()| self.record()) {
-                Ok(Some(reading)) => Ok(self.row(reading, number, is_unfinished)),
+            let row = match row {
+                Ok(Some(row)) => Ok(row),
                 Err((field, fault @ RowFault::OpenQuoteAtEnd)) => {
                     Err(RowError { file: self.file.clone(), at, field, fault }.into())
                 }
@@ -110,9 +121,25 @@ impl Iterator for Rows {
         self.ended = true;
         None
     }
-}
 
-impl Rows {
+    /// Fails unless the current text is exactly one row. `found` is the result of splitting it off.
+    fn check_whole(
+        &self,
+        found: Result<(), RowFault>,
+        may_be_tail: bool,
+        is_unfinished: bool,
+    ) -> Result<(), RowFault> {
+        match self.texts.origin.is_incomplete {
+            // A complete JSON object can lack only its line ending, because the program crashed.
+            true if !self.is_whole_object() => Err(RowFault::IncompleteLine),
+            _ if self.texts.origin.is_ambiguous => Err(RowFault::AmbiguousLine),
+            _ if may_be_tail => Err(RowFault::MayBeTail),
+            _ if found.is_ok() && self.may_lack_beginning() => Err(RowFault::AfterNulBytes),
+            _ if is_unfinished && found == Err(RowFault::OpenQuote) => Err(RowFault::OpenQuoteAtEnd),
+            _ => found.and_then(|()| self.check_one_row()),
+        }
+    }
+
     /// If the current CSV row is another header, with most of the mapped columns, returns whether its columns
     /// are as before. An empty row gives `Some(true)` too.
     fn repeated_header(&self) -> Option<bool> {
@@ -196,6 +223,10 @@ impl Rows {
 
         if self.formatted_licence.is_none() && self.mapping.has_formatted_licence(fields) {
             self.formatted_licence = Some(self.texts.at);
+        }
+
+        if self.hidden_licence.is_none() && self.mapping.is_for_licences() && self.hidden().is_some() {
+            self.hidden_licence = Some(self.texts.at);
         }
 
         let zeroed = self.zeroed_fault(fields);

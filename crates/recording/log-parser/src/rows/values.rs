@@ -8,6 +8,7 @@ use crate::error::RowFault;
 use crate::fields::{Fields, captures, object};
 use crate::mapping::Format;
 use crate::spelling::Spelling;
+use crate::workbook::Cause;
 
 impl Rows {
     pub(super) fn fields(&self) -> Result<Fields, RowFault> {
@@ -58,8 +59,19 @@ impl Rows {
         let is_unquoted =
             |position: usize| table.unquoted_cells(self.texts.text()).get(position) == Some(&true);
         let mut is_respelled = table.has_spaced_quote || header.names != header.exact_names;
-        let mut value = |position, column: &[u8]| {
+        let mut value = |position: usize, column: &[u8]| {
             let raw = str::from_utf8(without_padding(column)).map_err(|_| RowFault::NotUtf8)?;
+
+            let place = self.place(position);
+            let is_shared = !raw.is_empty() && self.arrangement.is_merged_from_above(place);
+            if is_shared && self.mapping.is_quota(&names[position]) {
+                return Ok(Value::from(Cause::MergedQuota.mark(place, raw)));
+            }
+            // A list has the ledger's own texts, in which neither `%20` nor `\N` stands for anything else.
+            if self.mapping.reads_list() {
+                return Ok(Value::from(muniment_core::spelling::text(raw)));
+            }
+
             // Release 0.2.0 unquoted a cell that starts with a space only after splitting the row.
             let quoted =
                 raw.strip_prefix(' ').filter(|_| spelling == Spelling::Trimmed && is_unquoted(position));
@@ -75,6 +87,6 @@ impl Rows {
         let named = names.iter().zip(columns).enumerate().filter(|(_, (name, _))| !name.is_empty());
         let cells = named.map(|(position, (name, column))| Ok((name.clone(), value(position, column)?)));
         let cells = cells.collect::<Result<_, RowFault>>()?;
-        Ok(Fields::new(cells, spelling, is_respelled))
+        Ok(self.mapping.unstruck_if_revoked(Fields::new(cells, spelling, is_respelled), &self.import))
     }
 }

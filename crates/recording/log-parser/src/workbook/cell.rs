@@ -4,32 +4,28 @@ use std::ops::Range;
 
 use calamine::{DataRef, ExcelDateTime};
 
-use super::UNCLEAR;
 use super::format::{DateShown, Format};
-use super::misshown::{Misshown, name_of};
-use super::text::Place;
+use super::misshown::Cause;
 
 /// Spreadsheets keep 15 digits. A longer number is given as rounded, so that nobody takes it for an ID.
 const EXACT_BELOW: f64 = 1e15;
 /// The days from about 1915 to 2200, and those of 9999. Any other was typed as a number, such as 20271231.
 const DAYS: [Range<f64>; 2] = [5_500.0..110_000.0, 2_956_000.0..2_958_466.0];
 const MIDNIGHT: &str = "00:00:00";
+/// Stands for any error of a formula.
+const ERROR: &str = "#N/A";
 
-/// A cell's value, if its format shows that value.
-pub(super) fn text_of(value: &DataRef<'_>, format: &Format, place: Place) -> Result<String, Misshown> {
-    let as_date = |day: &str, time: &str| {
-        let is_midnight = !time.contains(|digit| matches!(digit, '1'..='9'));
-
-        match format.date_shown {
-            DateShown::DayAndTime => Ok(format!("{day} {time}")),
-            DateShown::Day if is_midnight => Ok(day.to_owned()),
-            DateShown::Day | DateShown::Part => Err(Misshown::Date(name_of(place))),
-        }
+/// A cell's value, if its format shows that value. A date whose time does not show is its day.
+pub(super) fn text_of(value: &DataRef<'_>, format: &Format) -> Result<String, Cause> {
+    let as_date = |day: &str, time: &str| match format.date_shown {
+        DateShown::DayAndTime => Ok(format!("{day} {time}")),
+        DateShown::Day => Ok(day.to_owned()),
+        DateShown::Part => Err(Cause::PartOfDate),
     };
 
     match value {
         DataRef::Empty => Ok(String::new()),
-        DataRef::Error(_) => Ok(UNCLEAR.to_owned()),
+        DataRef::Error(_) => Ok(ERROR.to_owned()),
         DataRef::String(text) | DataRef::DurationIso(text) if format.shows_text() => Ok(text.clone()),
         DataRef::SharedString(text) if format.shows_text() => Ok((*text).to_owned()),
         DataRef::Bool(truth) if format.shows_text() => Ok(truth.to_string()),
@@ -45,7 +41,7 @@ pub(super) fn text_of(value: &DataRef<'_>, format: &Format, place: Place) -> Res
             let (day, time) = day_and_time(*date);
             as_date(&day, &time)
         }
-        _ => Err(Misshown::Value(name_of(place))),
+        _ => Err(Cause::OtherValue),
     }
 }
 

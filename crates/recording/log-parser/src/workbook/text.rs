@@ -7,20 +7,20 @@ use std::io;
 use calamine::Dimensions;
 use muniment_core::cells::LINE_BREAK;
 
-use super::{BYTES_MAX, MIB, UNCLEAR, refusal, too_large};
+use super::misshown::Cause;
+use super::ranges::{COLUMNS_MAX, Place};
+use super::{BYTES_MAX, MIB, refusal, too_large};
 use crate::input::MARK;
 
 const ROWS_MAX: u32 = 500_000;
-const COLUMNS_MAX: u32 = 256;
-
-/// A row and a column, from 0.
-pub(super) type Place = (u32, u32);
 
 pub(super) struct Text {
     /// The finished rows, each with its number of cells.
     lines: Vec<(String, usize)>,
     /// The cells of the row that follows them.
     row: Vec<String>,
+    /// Whether one of those cells is not blank. A template's unused rows have only formulas with blank results.
+    is_row_used: bool,
     bytes: u64,
     /// The merged ranges that have not begun, the last first.
     merged: Vec<Dimensions>,
@@ -29,15 +29,16 @@ pub(super) struct Text {
 }
 
 impl Text {
-    pub(super) fn new(mut merged: Vec<Dimensions>) -> Self {
+    /// `bytes` of the limit are already used.
+    pub(super) fn new(mut merged: Vec<Dimensions>, bytes: u64) -> Self {
         merged.retain(|range| range.start.1 < COLUMNS_MAX);
         merged.sort_unstable_by_key(|range| Reverse(range.start));
 
-        Self { lines: Vec::new(), row: Vec::new(), bytes: 0, merged, open: BTreeMap::new() }
+        Self { lines: Vec::new(), row: Vec::new(), is_row_used: false, bytes, merged, open: BTreeMap::new() }
     }
 
     /// Adds a cell. Rows must come in order.
-    pub(super) fn add(&mut self, (row, column): Place, value: &str) -> io::Result<()> {
+    pub(super) fn add(&mut self, (row, column): Place, value: &str, is_blank: bool) -> io::Result<()> {
         if row >= ROWS_MAX || column >= COLUMNS_MAX {
             return Err(too_large(format_args!(
                 "it has values beyond {ROWS_MAX} rows or {COLUMNS_MAX} columns"
@@ -51,6 +52,7 @@ impl Text {
             self.end_row()?;
         }
 
+        self.is_row_used |= !is_blank;
         self.set(column as usize, quoted(value))
     }
 
@@ -62,31 +64,39 @@ impl Text {
         Ok(())
     }
 
-    /// A merged value counts for each of its rows. For which of several columns it counts is unclear.
-    fn fill_merged(&mut self) -> io::Result<()> {
+    /// Moves the merged ranges that begin in the current row to `open`.
+    fn open_merged(&mut self) {
         let row = self.lines.len();
 
         while let Some(range) = self.merged.pop_if(|range| range.start.0 as usize <= row) {
-            let is_in_row = range.start.0 as usize == row;
-            let first = self.row.get(range.start.1 as usize).filter(|_| is_in_row);
+            let first = self.row.get(range.start.1 as usize);
             self.open.insert(range.start.1, (range, first.cloned().unwrap_or_default()));
         }
+    }
+
+    /// A merged value counts for each of its rows. For which of several columns it counts is unclear.
+    fn fill_merged(&mut self) -> io::Result<()> {
+        let row = self.lines.len();
         self.open.retain(|_, (range, _)| range.end.0 as usize >= row);
 
         for (column, (range, first)) in self.open.clone() {
-            let further = if first.is_empty() { "" } else { UNCLEAR };
+            let is_empty = first.is_empty();
             self.set(column as usize, first)?;
 
             for column in column + 1..=range.end.1.min(COLUMNS_MAX - 1) {
-                self.set(column as usize, further.to_owned())?;
+                let mark = Cause::MergedColumns.mark((range.start.0, column), "");
+                self.set(column as usize, if is_empty { String::new() } else { mark })?;
             }
         }
         Ok(())
     }
 
     fn end_row(&mut self) -> io::Result<()> {
-        if !self.row.is_empty() {
+        self.open_merged();
+        if std::mem::take(&mut self.is_row_used) {
             self.fill_merged()?;
+        } else {
+            self.row.clear();
         }
 
         let cells = std::mem::take(&mut self.row);

@@ -45,6 +45,7 @@ fn variants_of_a_csv_file_give_the_same_record() {
         CLEAN.replace("Café", "Café "),
         CLEAN.replace("Café", "\"\u{a0}Cafe\u{301}\u{200b}\""),
         CLEAN.replace(",3", ",3.0"),
+        CLEAN.replace(",3", ",３").replace("2026", "２０２６"),
         CLEAN.replace(',', ", "),
         CLEAN.replace(",Café,d,", ", \"Café\", \"d\",").replace(",consumer", ", \"consumer\""),
         format!("Gateway accesses\nExported,2026-12-04\n,,,,,\n\n{CLEAN}"),
@@ -75,9 +76,20 @@ fn likely_mistakes_give_a_warning_or_an_error_that_shows_the_header() {
         (format!("{row}\n{CLEAN}"), "none of the mapping's columns"),
         (CLEAN.replace(",3", ",3.000"), "not a whole number"),
         (CLEAN.replace(",3", ",3.5"), "not a whole number"),
+        (CLEAN.replace(",3", ",\"3,5\""), "not a whole number"),
+        (CLEAN.replace(",3", ",\"0,250\""), "not a whole number"),
+        (format!("{CLEAN}合 计,,,,,3\n"), "line 3: a row of totals"),
+        (format!("{CLEAN}Total:,\"1,250\"\n"), "line 3: a row of totals"),
     ] {
         let error = imported(GATEWAY, &text).unwrap_err();
         assert!(error.contains(message), "{text}: {error}");
+    }
+}
+
+#[test]
+fn a_number_may_have_thousands_separators() {
+    for rows in ["\"1,250\"", "1 250", "１，２５０"] {
+        assert_eq!(access(GATEWAY, &CLEAN.replace(",3", &format!(",{rows}"))).rows, 1_250, "{rows}");
     }
 }
 

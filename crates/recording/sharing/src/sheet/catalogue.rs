@@ -5,18 +5,21 @@ mod row;
 use std::collections::HashMap;
 
 use muniment_core::v1::record::Body;
-use muniment_core::v1::{Actor, CataloguePublished, CatalogueUpdated};
+use muniment_core::v1::{Actor, CataloguePublished, CatalogueUpdated, ShareClass};
 
 use self::row::EntryRow;
 pub use self::row::{COLUMNS, listed, mapped};
 use super::cells::Cells;
 use super::stamp::Seen;
-use super::undoing::{Wanted, ensure_undoes_nothing};
+use super::undoing::{Wanted, ensure_only_narrows, ensure_undoes_nothing};
 use super::{Planned, Row, Verdict};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::catalogue::{Description, Entry, EntryState, full_codes};
 use crate::history::{body, records};
 use crate::{Draft, Result, Sharing};
+
+/// The command that changes an entry.
+const UPDATE: &str = "catalogue update";
 
 impl Sharing<'_> {
     /// Plans each row of a catalogue.
@@ -50,7 +53,11 @@ impl Sharing<'_> {
         }
 
         for group in groups {
-            let planned = Planned::or_refused(self.plan_entry(&group, &rows[group.first]).await)?;
+            let mut planned = Planned::or_refused(self.plan_entry(&group, &rows[group.first]).await)?;
+            for index in std::iter::once(&group.first).chain(&group.further) {
+                planned = planned.within_sight_of(&rows[*index]);
+            }
+
             for index in group.further.into_iter().filter(|_| planned.verdict == Verdict::Changed) {
                 plan[index].verdict = Verdict::Changed;
             }
@@ -155,9 +162,26 @@ impl Sharing<'_> {
             _ => None,
         });
 
-        let wanted = Wanted { cells: cells(wanted), seen, actor };
-        ensure_undoes_nothing(COLUMNS, &Vec::from_iter(versions), &wanted, "catalogue update")
+        let asked = Wanted { cells: cells(wanted), seen, actor };
+        ensure_undoes_nothing(COLUMNS, &Vec::from_iter(versions), &asked, UPDATE)?;
+        ensure_only_narrows(seen, &widened(&known.current, wanted), UPDATE)
     }
+}
+
+/// The columns in which a new version of an entry protects its data less. Items and modes only describe the data.
+fn widened(old: &CataloguePublished, new: &CataloguePublished) -> Vec<&'static str> {
+    let openness = |entry: &CataloguePublished| match entry.share_class() {
+        ShareClass::NotShared => 0,
+        ShareClass::Unconditional => 2,
+        _ => 1,
+    };
+
+    let columns = [
+        ("sharing", openness(new) > openness(old)),
+        ("condition", new.condition.is_empty() && !old.condition.is_empty()),
+        ("personal_data", old.personal_data && !new.personal_data),
+    ];
+    columns.into_iter().filter_map(|(column, is_widened)| is_widened.then_some(column)).collect()
 }
 
 /// The rows of one entry.

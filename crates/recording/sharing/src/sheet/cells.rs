@@ -71,6 +71,11 @@ impl Cells<'_> {
         unguarded(self.stated(column).unwrap_or_default())
     }
 
+    /// As [`Self::text`], but fails if the cell cannot be read.
+    pub(super) fn readable(&self, column: &str) -> Result<String> {
+        self.unreadable(column).map_or_else(|| Ok(self.text(column)), Err)
+    }
+
     /// Why an entry or a grant is changed. It is only a remark, so an unreadable one is left out.
     pub(super) fn reason(&self) -> String {
         if self.unreadable("reason").is_some() {
@@ -104,8 +109,7 @@ impl Cells<'_> {
         }
 
         if is_damaged(&unguarded(cell)) {
-            let remedy = "it is merged across columns, has a formula without a result, or has lost characters: type its \
-                 value, and save the sheet as .xlsx";
+            let remedy = "it has a formula without a result, or has lost characters: type its value, and save the sheet as .xlsx";
             return Err(self.fault(column, remedy));
         }
         parse(&unguarded(cell)).map(Some).map_err(|remedy| self.fault(column, &remedy))

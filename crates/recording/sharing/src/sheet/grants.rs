@@ -1,6 +1,7 @@
 //! A sheet of grants. A row's key is its grant's number, or else its parties, its data and its start.
 
 mod pairing;
+mod period;
 mod recorded;
 mod row;
 mod terms;
@@ -18,7 +19,7 @@ use self::pairing::{Pairing, pair};
 use self::recorded::{Recorded, is_suspended};
 pub use self::row::{COLUMNS, WITHHELD, listed, mapped};
 use self::row::{GrantRow, RowReader, State};
-use super::undoing::{Wanted, ensure_undoes_nothing};
+use super::undoing::{Wanted, ensure_only_narrows, ensure_undoes_nothing};
 use super::{Planned, Row, Verdict, refused};
 use crate::RefusalKind::{Conflict, Invalid};
 use crate::grant::{Grant, Step, terms_in};
@@ -57,7 +58,7 @@ impl Sharing<'_> {
                 Pairing::New => planner.issue(row).await,
                 Pairing::Unclear(why) => Err(Conflict.because(why)),
             };
-            plan[row.index] = Planned::or_refused(planned)?;
+            plan[row.index] = Planned::or_refused(planned)?.within_sight_of(&rows[row.index]);
         }
         Ok(plan)
     }
@@ -187,12 +188,9 @@ impl<'a> Planner<'a> {
         let cells = |terms| listed(grant.leaf(), GrantState::InForce, terms);
         let versions = records(&grant.dossier).filter_map(|found| Some((found, cells(terms_in(found)?))));
         let versions = Vec::from_iter(versions.take(grant.versions.len() - grant.pending_terms().len() + 1));
-        ensure_undoes_nothing(
-            COLUMNS,
-            &versions,
-            &Wanted { cells: cells(&wanted), seen: row.seen, actor: &row.actor },
-            &format!("authorisation amend {}", grant.leaf()),
-        )?;
+        let command = format!("authorisation amend {}", grant.leaf());
+        let asked = Wanted { cells: cells(&wanted), seen: row.seen, actor: &row.actor };
+        ensure_undoes_nothing(COLUMNS, &versions, &asked, &command)?;
 
         let changes = terms::changes(grant.terms(), &wanted);
         let is_earlier = |from| from < grant.now && from < terms::validity(grant.terms()).from;
@@ -203,6 +201,8 @@ impl<'a> Planner<'a> {
                 grant.leaf()
             )));
         }
+
+        ensure_only_narrows(row.seen, &terms::widened(grant.terms(), &wanted), &command)?;
 
         let mut draft = sharing.amend(grant, changes, None, row.reason.clone()).await?;
         let revoked_from = grant.authorisation.revoked_from;

@@ -46,6 +46,20 @@ pub(super) fn ensure_undoes_nothing(
     Ok(())
 }
 
+/// Fails if a row of unknown age would allow more in the `widened` columns. It may be a draft that was never
+/// imported, and so left no trace in the ledger. `command` can make that change.
+pub(super) fn ensure_only_narrows(seen: Seen, widened: &[&str], command: &str) -> Result<()> {
+    if seen != Seen::Unknown || widened.is_empty() {
+        return Ok(());
+    }
+
+    Err(Conflict.because(format!(
+        "the row would allow more than the ledger does, in `{}`. It has no `version`, so it may be an old draft: \
+         edit a fresh list, or run `muniment {command}`",
+        widened.join("`, `")
+    )))
+}
+
 /// The record that gave a column its present value, if the row's author may not have seen that value.
 fn unseen<'a>(
     column: &str,

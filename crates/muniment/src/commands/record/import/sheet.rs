@@ -62,11 +62,12 @@ pub(super) async fn import(
 
     let sharing = open(client, arguments.unlisted).await?;
     let mut import = Import::new(client.trust().ledger_id, sharing.bureau()?, BTreeMap::new(), now);
+    import.sheet.clone_from(&arguments.sheet);
     muniment_import::read_rules(client, &mut import).await?;
     super::check_rules(&import)?;
 
-    let mapping = mapping.as_ref().map(|mapping| (mapping, &import));
-    let sheet = Box::pin(Sheet::plan(&sharing, &arguments.files, mapping, &Bar::new())).await?;
+    let sheet =
+        Box::pin(Sheet::plan(&sharing, &arguments.files, mapping.as_ref(), &import, &Bar::new())).await?;
     let planned = sheet.report();
     let is_blocked = sheet.is_rejected() || arguments.strict && planned.conflicts > 0;
 

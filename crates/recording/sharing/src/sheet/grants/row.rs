@@ -2,15 +2,14 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use muniment_core::LeafIndex;
 use muniment_core::cells::{self, list, one_line};
 use muniment_core::limits::REPEATED_MAX;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Actor, AuthorisationGranted};
-use muniment_core::{LeafIndex, UnixMillis};
-use muniment_io::utc;
 use muniment_reader::grant::GrantState;
-use muniment_reader::time_input::{exact_time, validity_end, validity_start};
 
+use super::period;
 use super::recorded::{Parties, Recorded, first_name, parties_in};
 use super::terms::Terms;
 use crate::RefusalKind::{Conflict, Invalid};
@@ -63,12 +62,10 @@ const FIELDS: [&str; COLUMNS.len() - STAMP.len()] = [
 
 /// What a list has in the column `grantor` for a grant that its reader may not read.
 pub const WITHHELD: &str = "(withheld)";
-const NO_END: &str = "open";
 /// Spreadsheets round a number from here on when they save it as CSV.
 const ROUNDED_FROM: u64 = 100_000_000_000;
 
-/// A grant's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp()). Times are exact and in UTC, which
-/// spreadsheets leave alone.
+/// A grant's cells under [`COLUMNS`], up to its [stamp](crate::sheet::stamp()).
 #[must_use]
 pub fn listed(leaf: LeafIndex, state: GrantState, terms: &AuthorisationGranted) -> Vec<String> {
     let valid = terms.valid.unwrap_or_default();
@@ -84,8 +81,8 @@ pub fn listed(leaf: LeafIndex, state: GrantState, terms: &AuthorisationGranted) 
         terms.grantor.clone(),
         terms.grantee.clone(),
         terms.data_sets.join(" "),
-        utc(UnixMillis(valid.from_ms)),
-        if valid.to_ms == 0 { NO_END.to_owned() } else { utc(UnixMillis(valid.to_ms)) },
+        period::start_cell(valid.from_ms),
+        period::end_cell(valid.to_ms),
         guarded(&terms.items.join(JOINER)),
         guarded(&terms.purposes.join(JOINER)),
         quota,
@@ -170,19 +167,6 @@ fn names_in(cell: &str) -> Vec<String> {
     names.into_iter().map(str::to_owned).collect()
 }
 
-fn end(text: &str) -> Result<u64, String> {
-    if matches!(&*word(text), "" | NO_END | "长期") || text.starts_with("9999") {
-        return Ok(0);
-    }
-
-    let time = text.rsplit([' ', 'T']).next().filter(|time| time.contains(':'));
-    let is_midnight = time.is_some_and(|time| time.chars().all(|character| matches!(character, '0' | ':')));
-    if is_midnight && exact_time(text).is_err() {
-        return Err("that may mean the whole day or none of it: give the last day without a time".to_owned());
-    }
-    validity_end(text).map(|end| end.0)
-}
-
 fn code_list(text: &str) -> Result<Vec<String>, String> {
     let typed = list(text).map(typed::one_code).collect::<Result<Vec<_>, _>>()?;
     let means_all =
@@ -211,7 +195,7 @@ impl<'a> RowReader<'a> {
         let state = cells.changed("state", State::parse)?.unwrap_or(State::Open);
         let reason = cells.reason();
 
-        let leaf = cells.text("leaf");
+        let leaf = cells.readable("leaf")?;
         let known = if leaf.is_empty() {
             self.respelled(row)
         } else {
@@ -285,7 +269,7 @@ impl<'a> RowReader<'a> {
         let terms = self.terms(cells, &[]).await?;
         let data_sets = terms.data_sets.clone().unwrap_or_default();
 
-        let grantor = match (&*cells.text("grantor"), data_sets.first()) {
+        let grantor = match (&*cells.readable("grantor")?, data_sets.first()) {
             ("", Some(code)) => sharing.entry(code, None).await?.current.provider,
             (typed, _) => sharing.sought_party(typed)?,
         };
@@ -380,7 +364,7 @@ impl<'a> RowReader<'a> {
             Some(name) if !name.is_empty() => Some(self.sharing.sought_party(&name)?),
             none => none,
         };
-        let start = |text: &str| (!text.is_empty()).then(|| validity_start(text)).transpose();
+        let start = |text: &str| (!text.is_empty()).then(|| period::start(text)).transpose();
         let quota = |text: &str| if text.is_empty() { Ok(0) } else { typed::quota(text) };
 
         Ok(Terms {
@@ -389,8 +373,8 @@ impl<'a> RowReader<'a> {
             purposes: cells.changed("purposes", code_list)?,
             processor,
             basis: cells.changed("basis", |text| Ok(one_line(text)))?,
-            from_ms: cells.changed("from", start)?.flatten().map(|from| from.0),
-            to_ms: cells.changed("to", end)?,
+            from_ms: cells.changed("from", start)?.flatten(),
+            to_ms: cells.changed("to", period::end)?,
             quota_rows: cells.changed("quota", quota)?,
             onward_allowed: cells.changed("onward", truth)?,
         })

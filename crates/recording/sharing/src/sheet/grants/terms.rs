@@ -89,6 +89,28 @@ pub(super) fn validity(terms: &AuthorisationGranted) -> Period {
     Period::of(terms.valid.as_ref())
 }
 
+/// The columns in which new terms allow something that the old ones do not.
+pub(super) fn widened(old: &AuthorisationGranted, new: &AuthorisationGranted) -> Vec<&'static str> {
+    let adds = |old: &[String], new: &[String]| new.iter().any(|code| !old.contains(code));
+    // An empty list allows all, and a limit of 0 is none.
+    let loosens = |old: &[String], new: &[String]| !old.is_empty() && (new.is_empty() || adds(old, new));
+    let raises = |old: u64, new: u64| old != 0 && (new == 0 || new > old);
+
+    let was = old.valid.unwrap_or_default();
+    let valid = new.valid.unwrap_or_default();
+    let columns = [
+        ("data_sets", adds(&old.data_sets, &new.data_sets)),
+        ("from", valid.from_ms < was.from_ms),
+        ("to", raises(was.to_ms, valid.to_ms)),
+        ("items", loosens(&old.items, &new.items)),
+        ("purposes", loosens(&old.purposes, &new.purposes)),
+        ("quota", raises(old.quota_rows, new.quota_rows)),
+        ("processor", !new.processor.is_empty() && new.processor != old.processor),
+        ("onward", new.onward_allowed && !old.onward_allowed),
+    ];
+    columns.into_iter().filter_map(|(column, is_widened)| is_widened.then_some(column)).collect()
+}
+
 /// What a command would have to name, to turn one version of the terms into another.
 pub(super) fn changes(old: &AuthorisationGranted, new: &AuthorisationGranted) -> Changes {
     fn changed<T: PartialEq + Clone>(old: &T, new: &T) -> Option<T> {
