@@ -7,9 +7,12 @@ use std::collections::BTreeSet;
 use muniment_client::LedgerRecord;
 use muniment_core::leaf::Content;
 use muniment_core::v1::record::Body;
-use muniment_core::{Hash, LeafIndex, retention};
+use muniment_core::v1::{AccessExecuted, Leaf, Record};
+use muniment_core::{Blind, Hash, LeafIndex, retention};
 use muniment_reader::Result;
 use muniment_reader::reads::get_each;
+use muniment_reader::statement::Statement;
+use prost::Message as _;
 
 use super::Scene;
 use super::rows::Shelf;
@@ -19,6 +22,26 @@ use crate::unanswered;
 /// A report's stub alone.
 pub(super) const fn as_deleted(found: &LedgerRecord) -> LedgerRecord {
     LedgerRecord { content: Content::DELETED, record: None, record_digest: Hash([0; 32]), ..*found }
+}
+
+/// All that a case needs of an expired report: its stub, its parties and the grant that it cites. Those show whether
+/// the supervisor is a party. They are copied into a new record, which is an access whatever the report's kind is.
+/// So no tag, actor or licence number can come along, nor a field that a later release adds.
+fn with_parties_only(found: &LedgerRecord) -> LedgerRecord {
+    let Some(stated) = &found.record else { return found.clone() };
+    let statement = Statement::of(stated).unwrap_or_default();
+
+    let [provider, consumer] = statement.parties.map(str::to_owned);
+    let authorisation = statement.cited.map(|grant| Leaf { index: grant.0 });
+    let access = AccessExecuted { provider, consumer, authorisation, ..AccessExecuted::default() };
+    let record = Record {
+        occurred_at: stated.occurred_at,
+        body: Some(Body::AccessExecuted(access)),
+        ..Record::default()
+    };
+
+    let content = Content::Open { blind: Blind([0; 16]), record: record.encode_to_vec() };
+    LedgerRecord { content, record: Some(record), ..as_deleted(found) }
 }
 
 impl Scene<'_> {
@@ -47,7 +70,7 @@ impl Scene<'_> {
 }
 
 impl Memory {
-    /// Keeps the expired reports that some new cases name. Only their parties show what a closing decides.
+    /// Keeps the parties of the expired reports that some new cases name.
     pub(super) async fn keep_expired_of_cases(
         &mut self,
         scene: &Scene<'_>,
@@ -65,7 +88,7 @@ impl Memory {
         }
 
         let mut keep = |found: &LedgerRecord| {
-            self.rows.put(Shelf::OfCases.key(&[found.leaf.0]), found);
+            self.rows.put(Shelf::OfCases.key(&[found.leaf.0]), &with_parties_only(found));
             Ok(())
         };
         get_each(scene.ledger, expired, &mut keep).await

@@ -66,7 +66,7 @@ pub(super) enum Shelf {
     Withheld,
     /// Part, leaf: a record that has become readable, and is still counted as withheld.
     Revealed,
-    /// Leaf: an expired report that a case names, as the member had it.
+    /// Leaf: the parties and the citation of an expired report that a case names.
     OfCases,
 }
 

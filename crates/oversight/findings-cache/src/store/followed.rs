@@ -18,7 +18,7 @@ use muniment_reader::{Basis, Directory, Error, Ledger, Result, Source, governanc
 use crate::unanswered;
 
 /// Raise this when the files or the rules of findings change within a release.
-const FORMAT: u32 = 5;
+const FORMAT: u32 = 6;
 const PAGE_SIZE: u16 = 1_000;
 /// How many pages are fetched and verified while earlier ones are taken in.
 const PAGES_AHEAD: usize = 16;
