@@ -21,6 +21,9 @@ pub enum Error {
     /// What the user typed cannot be asked.
     #[error("{0}")]
     Usage(#[from] UsageError),
+    /// The reports that a result would rest on have expired, so it would seem to say that there were none.
+    #[error("{0}")]
+    Expired(String),
     /// A member has withheld a record that the caller may read.
     #[error(
         "the member withheld leaf {0}, which your bureau may read: if that persists, follow another member"
@@ -75,7 +78,7 @@ impl Error {
             Self::Call(error) => error.class(),
             Self::Refuted(error) => error.class(),
             Self::During(_, error) => error.class(),
-            Self::Usage(_) | Self::OldRules { .. } => Class::Malformed,
+            Self::Usage(_) | Self::Expired(_) | Self::OldRules { .. } => Class::Malformed,
             Self::Changed(_) => Class::Conflict,
             Self::WronglyWithheld(_) => Class::Tampered,
             Self::NewerRules(..)

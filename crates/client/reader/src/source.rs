@@ -95,6 +95,10 @@ pub struct Basis {
     pub complete: bool,
     /// The same in words, with the tree size.
     pub extent: String,
+    /// The floor, if the result's period begins before it. The reports that were accepted earlier are left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "typescript", ts(optional))]
+    pub expired_before_ms: Option<u64>,
     /// Set if the result comes from a store.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "typescript", ts(optional))]

@@ -50,7 +50,8 @@ pub(crate) enum AuthorisationCommand {
     List(ListArguments),
     /// Review the grants: their terms, each side's rows and last use, and which are unused or expiring.
     ///
-    /// Only uses that were served, and that the grant's own parties reported, count.
+    /// It also counts the accesses that state no purpose or no items, although the grant limits them. Only uses
+    /// that were served, and that the grant's own parties reported, count.
     Review(ReviewArguments),
     /// Show a grant's present state and terms, and then its history.
     Show(show::ShowArguments),

@@ -6,7 +6,7 @@ use muniment_client::{Client, Prepared};
 use muniment_core::follow_up::CaseGround;
 use muniment_core::v1::Visibility;
 use muniment_core::{LeafIndex, RulesVersion, UnixMillis, v1};
-use muniment_findings::{Case, CaseState, Evaluator, FindingType};
+use muniment_findings::{Case, CaseState, Evaluator, FindingType, Opening};
 use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console, now};
 use muniment_reader::words::time;
@@ -237,7 +237,7 @@ async fn open(
     }
 
     let ground = CaseGround { bureau: evaluator.bureaus.find(&against)?, kind, answer_by, text };
-    let (mut record, void_for) =
+    let Opening { mut record, void_for, without_finding } =
         evaluator.opening(&ground, &leaves.into_iter().map(LeafIndex).collect()).await?;
     if confidential {
         record.visibility = Visibility::Hidden.into();
@@ -245,6 +245,16 @@ async fn open(
     }
 
     write(client, read_point, &follow_up::prepare(client, record, "--ground", &ground.text)?, output).await?;
+
+    if !without_finding.is_empty() {
+        let leaves = Vec::from_iter(without_finding.iter().map(LeafIndex::to_string)).join(" ");
+        console::note(format_args!(
+            "these records have no finding {} that concerns {}, so the case decides none of their present findings: \
+             {leaves}",
+            kind.label(),
+            evaluator.bureaus.label(ground.bureau.0)
+        ))?;
+    }
     note_void(&void_for)
 }
 

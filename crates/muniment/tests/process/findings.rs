@@ -1,5 +1,6 @@
 //! Findings on a running ledger: the invariants, searches by bureau, and the access review.
 
+mod agreement;
 pub(crate) mod follow_up;
 mod records;
 mod review;

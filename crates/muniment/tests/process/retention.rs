@@ -5,6 +5,7 @@ mod benchmark;
 mod clock;
 mod commands;
 mod copies;
+mod findings;
 mod five_years;
 mod history;
 mod holds;

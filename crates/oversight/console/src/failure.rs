@@ -216,6 +216,9 @@ impl From<muniment_reader::Error> for Failure {
             failure.0.reason = call.reason().map(Reason::name);
             failure.0.advice = Some(call.advice());
         }
+        if let muniment_reader::Error::Expired(_) = error.cause() {
+            failure.0.reason = Some(Reason::Pruned.name());
+        }
         if failure.0.class == FailureClass::NotPermitted && is_about_scope(&failure.0.message) {
             failure.0.code = Some(Code::OutOfScope);
         }

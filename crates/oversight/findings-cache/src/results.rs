@@ -69,6 +69,13 @@ impl<L: Source> WithStore<L> {
         self.store.as_ref().map(|store| store as &dyn Known)
     }
 
+    async fn floor(&self) -> Result<UnixMillis> {
+        match &self.store {
+            Some(store) => Ok(store.floor),
+            None => self.ledger.floor().await,
+        }
+    }
+
     /// An evaluator for all time, to draft replies and cases.
     pub async fn evaluator(&self) -> Result<Evaluator<'_>> {
         let mut evaluator = Box::pin(Evaluator::open(&self.ledger, UnixMillis(0))).await?;
@@ -83,10 +90,13 @@ impl<L: Source> WithStore<L> {
         selection: &Selection,
         count: usize,
     ) -> Result<Findings> {
-        match self.stored(|store| findings::of_period(store, period, selection, count)) {
-            Some(stored) => stored.shortened(count),
-            None => Box::pin(Findings::of_period(&self.ledger, period, selection, count)).await,
-        }
+        let floor = self.floor().await?;
+
+        let found = match self.stored(|store| findings::of_period(store, period, selection, count)) {
+            Some(stored) => stored.shortened(count)?,
+            None => Box::pin(Findings::of_period(&self.ledger, period, selection, count)).await?,
+        };
+        found.under_floor(floor, period)
     }
 
     /// See [`Inbox::read`]. A store leaves unread what is not `shown`.
@@ -96,16 +106,20 @@ impl<L: Source> WithStore<L> {
         select: impl Fn(&Bureaus) -> Result<Selection>,
         shown: Shown,
     ) -> Result<Inbox> {
+        let floor = self.floor().await?;
+
         if let Some(store) = &self.store {
             let selection = select(&store.bureaus)?;
             if let Some(findings) =
                 store.answer(|| findings::of_acceptance(store, accepted, &selection, shown))
             {
+                let findings = findings.under_floor(floor, accepted)?;
                 return Ok(Inbox { findings, selection, cases: store.cases().to_vec() });
             }
         }
 
-        Box::pin(Inbox::read(&self.ledger, accepted, select)).await
+        let inbox = Box::pin(Inbox::read(&self.ledger, accepted, select)).await?;
+        Ok(Inbox { findings: inbox.findings.under_floor(floor, accepted)?, ..inbox })
     }
 
     /// See [`Reconciliation::read`].
@@ -114,14 +128,16 @@ impl<L: Source> WithStore<L> {
         period: &Range<UnixMillis>,
         wanted: Listed<'_>,
     ) -> Result<Reconciliation> {
+        let floor = self.floor().await?;
+
         if let Some(store) = &self.store {
             let lister = ExchangeLister::new(wanted, &store.bureaus)?;
             if let Some(stored) = store.answer(|| reports::reconciliation(store, period, wanted, lister)) {
-                return Ok(stored);
+                return stored.under_floor(floor, period);
             }
         }
 
-        Box::pin(Reconciliation::read(&self.ledger, period, wanted)).await
+        Box::pin(Reconciliation::read(&self.ledger, period, wanted)).await?.under_floor(floor, period)
     }
 
     /// See [`Effectiveness::read`].
@@ -130,10 +146,13 @@ impl<L: Source> WithStore<L> {
         periods: [Range<UnixMillis>; 2],
         terminals: u16,
     ) -> Result<Effectiveness> {
-        match self.stored(|store| reports::effectiveness(store, periods.clone(), terminals)) {
-            Some(stored) => Ok(stored),
-            None => Box::pin(Effectiveness::read(&self.ledger, periods, terminals)).await,
-        }
+        let floor = self.floor().await?;
+
+        let report = match self.stored(|store| reports::effectiveness(store, periods.clone(), terminals)) {
+            Some(stored) => stored,
+            None => Box::pin(Effectiveness::read(&self.ledger, periods, terminals)).await?,
+        };
+        report.under_floor(floor)
     }
 
     /// See [`Review::read`].

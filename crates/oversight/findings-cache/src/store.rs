@@ -18,7 +18,7 @@ use std::ops::Range;
 use muniment_core::{LeafIndex, UnixMillis};
 use muniment_findings::exchanges::{Days, Exchange};
 use muniment_findings::read::with_floor;
-use muniment_findings::reports::{Entry, Uses};
+use muniment_findings::reports::{Entry, Omissions, Uses};
 use muniment_findings::{Audience, AwaitingCase};
 use muniment_reader::{Basis, Bureaus, DAY_MS, Lag, Result};
 
@@ -42,7 +42,7 @@ pub struct Store {
     files: DayFiles,
     pub(crate) bureaus: Bureaus,
     pub(crate) audience: Audience,
-    floor: UnixMillis,
+    pub(crate) floor: UnixMillis,
     lag: Lag,
     notify: Notify,
 }
@@ -79,6 +79,7 @@ impl Store {
             withheld,
             complete: true,
             extent: self.lag.in_words(),
+            expired_before_ms: None,
             store: Some(self.lag),
             end: Some(LeafIndex(self.lag.tree_size)),
         };
@@ -94,8 +95,9 @@ impl Store {
         self.head.days.range(days.first..=days.last).map(|(day, _)| *day)
     }
 
-    pub(crate) fn uses(&self, day: u64) -> Result<Uses> {
-        self.files.unpack(self.files.index(day)?.uses)
+    pub(crate) fn uses(&self, day: u64) -> Result<(Uses, Omissions)> {
+        let index = self.files.index(day)?;
+        Ok((self.files.unpack(index.uses)?, self.files.unpack(index.omissions)?))
     }
 
     /// The counts of a period. It may cut through an hour only if that has none.

@@ -11,12 +11,13 @@ use muniment_core::{BureauNumber, LeafIndex, UnixMillis, v1};
 use muniment_reader::Result;
 
 use crate::error::{Refusal, RefusalCode, RequestError};
-use crate::finding::Finding;
+use crate::finding::{Finding, FindingType};
 use crate::follow_up::{Case, CaseState};
 use crate::packed;
 use crate::read::Evaluator;
 use crate::replying::check_seen;
 use crate::reports::{Findings, Selection};
+use crate::view::View;
 
 /// A case that awaits the reply of the accused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +40,17 @@ impl AwaitingCase {
     pub fn state(&self, now: UnixMillis) -> CaseState {
         if self.answer_by < now { CaseState::Overdue } else { CaseState::Open }
     }
+}
+
+/// The record that opens a case, with the consequences that its supervisor may not expect.
+#[derive(Debug)]
+pub struct Opening {
+    /// Its body.
+    pub record: Record,
+    /// The records to which the supervisor is a party. A closing decides nothing for those.
+    pub void_for: Vec<LeafIndex>,
+    /// The records that have no such finding about the accused. A closing changes none of their other findings.
+    pub without_finding: Vec<LeafIndex>,
 }
 
 impl Evaluator<'_> {
@@ -143,7 +155,7 @@ impl Evaluator<'_> {
         Ok(found.into_iter().map(|entry| entry.finding).collect())
     }
 
-    /// The record that opens a case, and the records to which the caller is a party. A closing decides nothing for those.
+    /// Drafts the record that opens a case.
     ///
     /// # Errors
     /// If there are too many leaves, one does not concern the accused, the deadline is too far, or a call
@@ -152,7 +164,7 @@ impl Evaluator<'_> {
         &mut self,
         ground: &CaseGround,
         leaves: &BTreeSet<LeafIndex>,
-    ) -> Result<(Record, Vec<LeafIndex>), RequestError> {
+    ) -> Result<Opening, RequestError> {
         if leaves.len() > REPEATED_MAX {
             let what = format!("a case has at most {REPEATED_MAX} records: open several");
             return Err(Refusal::new(RefusalCode::TooManyRecords, &[], what).into());
@@ -187,8 +199,28 @@ impl Evaluator<'_> {
         let own = records.iter().filter(|found| self.context.is_own_dispute(caller, accused, found));
         let void_for = own.map(|found| found.leaf).collect();
 
+        let without_finding = Box::pin(self.without_finding(ground, &records)).await?;
+
         let body = Some(ground.about(records.iter().map(|found| found.leaf.0).collect()));
-        Ok((Record { body, ..Record::default() }, void_for))
+        Ok(Opening { record: Record { body, ..Record::default() }, void_for, without_finding })
+    }
+
+    /// The readable records that have no finding of a case's type about its accused.
+    async fn without_finding(
+        &mut self,
+        ground: &CaseGround,
+        records: &[LedgerRecord],
+    ) -> Result<Vec<LeafIndex>> {
+        let accused = ground.bureau.0;
+        let has_finding = |view: &View| match ground.kind {
+            // No view shows these, but they never concern a report's own submitter.
+            FindingType::Missing | FindingType::Differs => view.submitter != accused,
+            kind => view.findings.iter().any(|finding| finding.key() == (kind, Some(accused))),
+        };
+
+        let readable = Vec::from_iter(records.iter().filter(|found| found.record.is_some()).cloned());
+        let views = self.views(&readable).await?;
+        Ok(views.iter().filter(|view| !has_finding(view)).map(|view| view.leaf).collect())
     }
 
     /// The record that closes a case. If it upholds the case, it covers the corrections up to `seen`. Also

@@ -43,6 +43,7 @@ use muniment_state_machine::Department;
 
 pub(crate) use self::closings::closed_case;
 pub(crate) use self::counting::Counting;
+pub use self::expiry::expired_report_time;
 use self::judge::Judge;
 pub(crate) use self::needs::Needs;
 pub(crate) use self::parallel::RowTotals;

@@ -19,8 +19,8 @@ use self::paperwork::{LateBureauJson, Paperwork};
 use self::pilot::Pilot;
 pub(crate) use self::pilot::PilotJson;
 use self::reporting::{BureauReportingJson, Reporting};
-use self::states::PairStatesJson;
 pub use self::states::is_counted;
+use self::states::{PairStatesJson, word_cell};
 pub(crate) use self::states::{Span, States, Subject};
 use crate::exchanges::{Exchange, Report};
 use crate::finding::{Finding, State};
@@ -29,7 +29,7 @@ use crate::summed;
 use crate::view::View;
 
 /// The columns of a CSV file by bureau that count findings.
-const STATE_COLUMNS: [&str; 12] = [
+const STATE_COLUMNS: [&str; 14] = [
     "by_it_open",
     "by_it_answered",
     "by_it_established",
@@ -42,6 +42,8 @@ const STATE_COLUMNS: [&str; 12] = [
     "of_its_data_uncertain",
     "late_paperwork",
     "late_paperwork_delay_max_ms",
+    "by_it_on_word_of",
+    "of_its_data_on_word_of",
 ];
 
 /// Rows of cells under their headings.
@@ -81,7 +83,7 @@ impl Figures {
         self.paperwork.add(finding);
         self.reporting.add_finding(finding);
 
-        if finding.needs_reply() {
+        if is_counted(finding) && (finding.state() != State::Cleared || finding.needs_reply()) {
             self.on_day_of(UnixMillis(finding.occurred_ms)).add_finding(finding);
         }
     }
@@ -98,8 +100,8 @@ impl Figures {
     }
 
     /// Counts a use that is no exchange, such as that of a licence.
-    pub(crate) fn add_use(&mut self, findings: &[Finding], at: UnixMillis) {
-        self.on_day_of(at).add_use(findings);
+    pub(crate) fn add_use(&mut self, at: UnixMillis) {
+        self.on_day_of(at).add_use();
     }
 
     fn on_day_of(&mut self, at: UnixMillis) -> &mut Pilot {
@@ -130,17 +132,20 @@ impl Figures {
     }
 
     /// A bureau's cells in a CSV file, with their columns. Without a bureau, all are 0.
-    pub(crate) fn csv_cells(&self, bureau: Option<u32>) -> Vec<(&'static str, String)> {
+    pub(crate) fn csv_cells(&self, bureau: Option<u32>, bureaus: &Bureaus) -> Vec<(&'static str, String)> {
         let its_view = Audience { bureau, reads_all: false };
         let mut counts = Vec::new();
+        let mut words = Vec::new();
         for whose in [Whose::ByUs, Whose::OfOurData] {
             let is_wanted = |subject: &Subject| its_view.whose(subject) == whose;
             counts.extend(State::ALL.map(|state| self.states.total(state, is_wanted).to_string()));
             counts.push(self.states.uncertain(is_wanted).to_string());
+            words.push(word_cell(&self.states.word_of(&State::ALL, is_wanted), bureaus));
         }
 
         let late = self.paperwork.of(bureau);
         counts.extend([late.findings.to_string(), late.delay_max_ms.to_string()]);
+        counts.extend(words);
 
         let reporting = self.reporting.of(bureau).map(|(column, count)| (column, count.to_string()));
         reporting.into_iter().chain(STATE_COLUMNS.into_iter().zip(counts)).collect()

@@ -4,6 +4,7 @@ pub(crate) mod json;
 mod state;
 mod words;
 
+use muniment_client::LedgerRecord;
 use muniment_core::{LeafIndex, UnixMillis, v1};
 use muniment_reader::statement::Statement;
 
@@ -118,6 +119,9 @@ pub struct Finding {
     /// Whether the caller is a department, and it concerns another name of the same bureau.
     #[prost(bool, tag = "33")]
     pub is_of_sibling: bool,
+    /// Whether its report has expired. Only the report's stub and the decisions about it are then known.
+    #[prost(bool, tag = "34")]
+    pub is_expired: bool,
 }
 
 /// Whose records show a finding.
@@ -258,6 +262,21 @@ impl From<Statement<'_>> for Values {
 }
 
 impl Finding {
+    /// A finding that has only its type, and what the record's stub says.
+    pub(crate) fn from_stub(found: &LedgerRecord, kind: FindingType) -> Self {
+        let stub = &found.stub;
+
+        Self {
+            leaf: found.leaf.0,
+            submitter: stub.submitter.0,
+            kind: kind.into(),
+            occurred_ms: stub.occurred_at.0,
+            noticed_ms: stub.accepted_at.0,
+            accepted_ms: stub.accepted_at.0,
+            ..Self::default()
+        }
+    }
+
     pub(crate) fn key(&self) -> Key {
         (self.kind(), self.bureau)
     }
@@ -286,6 +305,14 @@ impl Finding {
     /// Whether it rests on the word of another than the concerned bureau.
     pub(crate) const fn is_claim(&self) -> bool {
         self.claimant.is_some() || self.claimed_as.is_some()
+    }
+
+    /// The bureau on whose word it rests. That is the bureau concerned, if its own report is enough to show it.
+    #[must_use]
+    pub fn word_of(&self) -> u32 {
+        // A withdrawal rests on the issuer's or grantor's records, whoever reports the use.
+        let is_admitted = self.is_shown_by_both && self.kind() != FindingType::Withdrawn;
+        self.bureau.filter(|_| is_admitted).or(self.claimant).unwrap_or(self.submitter)
     }
 
     /// Its place among open findings: those that both sides' records show come first, and then the oldest.

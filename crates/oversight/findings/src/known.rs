@@ -6,7 +6,7 @@ use muniment_core::UnixMillis;
 use muniment_reader::Basis;
 
 use crate::exchanges::Days;
-use crate::reports::{Findings, Selection, Uses};
+use crate::reports::{Findings, Omissions, Selection, Uses};
 use crate::summary::Position;
 
 /// Each method returns `None` if the records must be read instead. Replies rest on the findings, so those must be
@@ -24,6 +24,6 @@ pub trait Known: Sync {
         selection: &Selection,
     ) -> Option<Findings>;
 
-    /// Visits the last uses of each day, from the latest day back.
-    fn last_uses(&self, days: Days, visit: &mut dyn FnMut(Uses)) -> Option<Basis>;
+    /// Visits each day with its last uses and its omissions, from the latest day back.
+    fn last_uses(&self, days: Days, visit: &mut dyn FnMut(u64, Uses, Omissions)) -> Option<Basis>;
 }

@@ -85,7 +85,7 @@ use std::ops::Range;
 
 use muniment_core::UnixMillis;
 
-pub use cases::AwaitingCase;
+pub use cases::{AwaitingCase, Opening};
 pub use error::{Refusal, RefusalCode, RequestError};
 pub use exchanges::{By, Line};
 pub use figures::{Audience, Figures, Section, Table, is_counted};

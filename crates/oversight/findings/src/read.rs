@@ -2,7 +2,7 @@
 
 mod collected;
 mod corrections;
-
+mod expired;
 mod paired;
 mod period;
 mod plan;
@@ -33,6 +33,7 @@ pub use self::plan::is_found_by_name;
 use self::same_id::WantedIds;
 pub use self::same_id::spellings;
 use crate::context::{Context, Counting, Needs, RowTotals, closed_case};
+use crate::finding::Finding;
 use crate::follow_up::{self, FollowUp};
 use crate::grants::{DECISIONS, Grants};
 use crate::known::Known;
@@ -57,6 +58,8 @@ pub struct Evaluator<'a> {
     compared: BTreeSet<LeafIndex>,
     /// How a period's records are found. `None` until it is needed.
     plan: Option<Plan>,
+    /// The established findings in expired reports. `None` until they are needed.
+    expired_findings: Option<Vec<(Kind, Finding)>>,
 }
 
 /// Records whose views need more than names and corrections.
@@ -147,6 +150,7 @@ impl<'a> Evaluator<'a> {
             paired: Paired::default(),
             compared: BTreeSet::new(),
             plan: None,
+            expired_findings: None,
         };
         Box::pin(evaluator.link_flagged_retries()).await?;
         Ok(evaluator)

@@ -14,7 +14,7 @@ use muniment_reader::{Error, Result};
 use crate::ALWAYS;
 use crate::error::{Refusal, RefusalCode, RequestError};
 use crate::finding::{Finding, State};
-use crate::follow_up::Decision;
+use crate::follow_up::{Case, Decision};
 use crate::read::Evaluator;
 use crate::reports::{Entry, Findings, Selection, arose_in};
 
@@ -173,7 +173,8 @@ impl Replying {
         }
     }
 
-    /// The reply to a case. A retraction of its records gets replies of its own, which the claimant can read.
+    /// The reply to a case. An acceptance or a retraction also gets replies to the case's records, because the provider
+    /// and the claimant can read only those.
     async fn to_case(
         &self,
         evaluator: &mut Evaluator<'_>,
@@ -225,12 +226,37 @@ impl Replying {
         }
 
         let draft = Draft { corrected, ..self.draft(kind, vec![leaf], checked(leaf, references)?) };
+        if self.answer == Answer::Accept {
+            // The case comes last, so that it still awaits its reply if the writing is interrupted.
+            let mut drafts = Box::pin(self.to_findings_of(evaluator, &case, kind)).await?;
+            drafts.push(draft);
+            return Ok(drafts);
+        }
         if !self.retract {
             return Ok(vec![Draft { still_accepted: accepted, ..draft }]);
         }
 
         let retractions = accepted.into_iter().map(|record| self.draft(kind, vec![record], BTreeSet::new()));
         Ok(std::iter::once(draft).chain(retractions).collect())
+    }
+
+    /// The same reply to a case's findings of its type. It has no text, since that is only for the case's readers.
+    async fn to_findings_of(
+        &self,
+        evaluator: &mut Evaluator<'_>,
+        case: &Case,
+        kind: FindingType,
+    ) -> Result<Vec<Draft>, RequestError> {
+        if case.is_confidential {
+            return Ok(Vec::new());
+        }
+
+        let mut groups = Groups::new();
+        for finding in evaluator.findings_of_case(case).await?.iter().filter(|finding| finding.kind() == kind)
+        {
+            groups.entry(group_of(finding)).or_default().insert(LeafIndex(finding.leaf));
+        }
+        Self { text: String::new(), ..self.clone() }.drafts(evaluator, groups).await
     }
 
     /// The replies to the selected findings that arose in a period and have none. The evaluator must cover all

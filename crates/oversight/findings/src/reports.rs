@@ -8,9 +8,11 @@ pub(crate) mod reconciliation;
 mod review;
 
 use std::cell::RefCell;
+use std::ops::Range;
 
-use muniment_core::BureauNumber;
-use muniment_reader::{Bureaus, Error, Spool};
+use muniment_core::{BureauNumber, UnixMillis};
+use muniment_reader::words::time;
+use muniment_reader::{Basis, Bureaus, Error, Spool};
 use prost::Message;
 use serde::ser::{Error as _, SerializeSeq as _};
 use serde::{Serialize, Serializer};
@@ -22,7 +24,7 @@ pub use self::findings::{
 };
 pub(crate) use self::findings::{arose_in, earliest_claimed};
 pub use self::reconciliation::{ExchangeLister, Listed, Reconciliation};
-pub use self::review::{Review, ReviewOptions, Terms, USES, Uses};
+pub use self::review::{Omissions, Review, ReviewOptions, Terms, USES, Uses};
 use crate::exchanges::{By, COUNTS, Status, Totals};
 use crate::figures::{Figures, Table};
 pub use crate::grants::each_grant;
@@ -43,11 +45,11 @@ impl Totals {
         let mut table = Table { columns: columns.collect(), rows: rows.collect() };
 
         if by == By::Bureau {
-            table.columns.extend(figures.csv_cells(None).into_iter().map(|(column, _)| column));
+            table.columns.extend(figures.csv_cells(None, bureaus).into_iter().map(|(column, _)| column));
             for row in &mut table.rows {
                 let bureau =
                     bureaus.0.keys().copied().find(|number| bureaus.name(BureauNumber(*number)) == row[0]);
-                row.extend(figures.csv_cells(bureau).into_iter().map(|(_, cell)| cell));
+                row.extend(figures.csv_cells(bureau, bureaus).into_iter().map(|(_, cell)| cell));
             }
         }
         table
@@ -63,6 +65,31 @@ fn cannot_tell<'a>(periods: impl IntoIterator<Item = &'a Totals>) -> Option<Stri
              an auditor, or have your parties assigned to your bureau with `muniment party add`"
         )
     })
+}
+
+/// Marks the basis of a result whose period begins before the floor.
+///
+/// An empty result for a period that also ends before the floor is refused, because it would say that nothing happened.
+/// Such a period need not be empty: it keeps its established findings, and any log that was imported after the floor.
+fn mark_expired(
+    basis: &mut Basis,
+    floor: UnixMillis,
+    period: &Range<UnixMillis>,
+    is_empty: bool,
+) -> Result<(), Error> {
+    if is_empty && period.end <= floor {
+        return Err(Error::Expired(format!(
+            "the period ends at {}, and the reports accepted before {} have expired: choose a later period, or see \
+             `muniment case list` for its cases",
+            time(period.end),
+            time(floor)
+        )));
+    }
+
+    if period.start < floor {
+        basis.expired_before_ms = Some(floor.0);
+    }
+    Ok(())
 }
 
 /// Writes a spool as a JSON array, without holding it in memory.

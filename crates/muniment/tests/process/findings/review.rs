@@ -73,3 +73,29 @@ fn a_review_of_105_grants_shows_amended_terms_last_uses_and_marks() {
     let table = run(&ledger, "hefei", "authorisation review").expect_code(0);
     assert!(table.stdout.contains("14 of 50") && table.stderr.contains("NOT PROVEN"), "{}", table.stdout);
 }
+
+#[test]
+fn a_review_counts_the_accesses_that_leave_out_what_their_grant_limits() {
+    let ledger = Ledger::of_members("2");
+    ledger.submit("hefei", &published(now_ms(), DATA_SET, "bureau:hefei"));
+
+    let limited = json!({"grantor": "bureau:hefei", "grantee": "bureau:bozhou", "items": ["dose"]});
+    let granted = ledger.submit("hefei", &record("authorisation_granted", now_ms(), terms(limited)));
+    let parties = json!({"provider": "bureau:hefei", "consumer": "bureau:bozhou"});
+    let under_grant = with(cites(granted["leaf"].as_u64().unwrap()), parties);
+
+    for (id, stated) in
+        [("both", json!({"items": ["dose"]})), ("purpose", json!({})), ("neither", json!({"purpose": ""}))]
+    {
+        let reported =
+            ledger.submit("bozhou", &access("consumer", id, now_ms(), with(under_grant.clone(), stated)));
+        assert_eq!(reported["flags"], json!([]));
+    }
+
+    let grant = &printed(&ledger, "hefei", "authorisation review")["grants"][0];
+    assert_eq!(grant["consumer"]["unstated"], json!({"purpose": 1, "items": 2}));
+    assert_eq!(grant["marks"], json!(["unstated"]));
+
+    let table = run(&ledger, "hefei", "authorisation review").expect_code(0).stdout;
+    assert!(table.contains("1 without purpose, 2 without items"), "{table}");
+}

@@ -6,7 +6,7 @@ use muniment_core::follow_up::{Answer, CaseGround, ReplyNote};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Draft, Evaluator, FindingType, RefusalCode, Replying};
+use muniment_findings::{Draft, Evaluator, FindingType, Opening, RefusalCode, Replying};
 use muniment_findings_cache::WithStore;
 use muniment_io::now;
 use muniment_reader::{Ledger, Source, require_rules};
@@ -119,11 +119,15 @@ impl Action for Reply {
 
         let drafts = Box::pin(replying.to_leaves(&mut evaluator, &[leaf].into(), &selection)).await?;
 
-        // Retractions of a case's records are replies to those records.
-        let is_to_case = evaluator.case(leaf).is_ok() && drafts.len() == 1;
+        // A retraction repeats its text in replies to the case's records. An acceptance does not.
+        let is_to_case =
+            evaluator.case(leaf).is_ok() && (drafts.len() == 1 || replying.answer == Answer::Accept);
         let readers = if is_to_case { Readers::Case } else { Readers::Record };
+        let accepted_openly =
+            answered(&drafts).into_iter().filter(|answered| is_to_case && *answered != leaf).collect();
 
         let mut plan = of_replies(&replying, drafts, readers);
+        plan.notes.push((NoteCode::AcceptedOpenly, accepted_openly));
         plan.notes.push((NoteCode::Answered, Vec::from_iter(last_reply)));
         Ok(plan)
     }
@@ -233,9 +237,10 @@ impl Action for OpenCase {
             CaseGround { bureau: evaluator.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         check_seen(own_cases(&evaluator, console.bureau, &ground, &about), self.seen)?;
 
-        let (record, void_for) = Box::pin(evaluator.opening(&ground, &about)).await?;
+        let Opening { record, void_for, without_finding } =
+            Box::pin(evaluator.opening(&ground, &about)).await?;
 
-        let notes = vec![(NoteCode::OwnParty, void_for)];
+        let notes = vec![(NoteCode::OwnParty, void_for), (NoteCode::WithoutFinding, without_finding)];
         Ok(Plan {
             records: vec![record],
             covers: about.len(),

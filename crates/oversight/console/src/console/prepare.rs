@@ -66,6 +66,8 @@ pub(super) enum Readers {
 pub(super) enum NoteCode {
     StillAccepted,
     OwnParty,
+    WithoutFinding,
+    AcceptedOpenly,
     Retracts,
     Corrected,
     Uncovered,

@@ -138,7 +138,9 @@ impl Batch<'_> {
 
     fn count(&mut self, found: &LedgerRecord, view: &View, sign: Sign) {
         let time = found.stub.occurred_at;
-        self.counts_at(time, sign).add_record(found, view);
+        let counts = self.counts_at(time, sign);
+        counts.add_record(found, view);
+        counts.omissions.add(found, view);
 
         // A last use cannot be taken back. If it is corrected, judging asks for the one before.
         if sign == Sign::Plus {

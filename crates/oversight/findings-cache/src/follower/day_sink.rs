@@ -87,7 +87,10 @@ impl Sink for DaySink<'_> {
 
     fn current(&mut self, found: &LedgerRecord, view: &View, start: UnixMillis) {
         let now = self.now;
-        self.results_at(start.0).uses.add(found, view, now);
+        let results = self.results_at(start.0);
+
+        results.uses.add(found, view, now);
+        results.hours.entry(start.0 / HOUR_MS).or_default().omissions.add(found, view);
     }
 
     fn paired(&mut self, exchange: &Exchange) {

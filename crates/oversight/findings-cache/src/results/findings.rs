@@ -7,7 +7,7 @@ use muniment_core::UnixMillis;
 use muniment_findings::exchanges::Days;
 use muniment_findings::packing::Packed as _;
 use muniment_findings::reports::{
-    Entry, Findings, Lister, Selection, Shown, Uses, accepted_to_arise_in, shared_line,
+    Entry, Findings, Lister, Omissions, Selection, Shown, Uses, accepted_to_arise_in, shared_line,
 };
 use muniment_findings::summary::{Position, Summary};
 use muniment_findings::{ALWAYS, Figures, Finding, Known, State};
@@ -34,10 +34,11 @@ impl Known for Store {
         self.answer_if_current(|| at(self, claimed, positions, selection))
     }
 
-    fn last_uses(&self, days: Days, visit: &mut dyn FnMut(Uses)) -> Option<Basis> {
+    fn last_uses(&self, days: Days, visit: &mut dyn FnMut(u64, Uses, Omissions)) -> Option<Basis> {
         self.answer(|| {
             for day in self.days(days).rev() {
-                visit(self.uses(day)?);
+                let (uses, omissions) = self.uses(day)?;
+                visit(day, uses, omissions);
             }
             Ok(self.basis([0; 2]))
         })
@@ -53,7 +54,9 @@ impl Item for Entry {
     fn likeness(&self) -> Vec<u8> {
         let finding = &self.finding;
         let late_by = finding.delayed_paperwork().map(|paperwork| paperwork.bureau);
-        let bureaus = [finding.bureau, finding.provider, finding.claimant, finding.returns_to(), late_by];
+        let word_of = Some(finding.word_of());
+        let bureaus =
+            [finding.bureau, finding.provider, finding.claimant, finding.returns_to(), late_by, word_of];
         let marks = [
             finding.awaits_reply(),
             finding.duplicate.is_some(),

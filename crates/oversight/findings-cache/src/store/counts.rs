@@ -4,7 +4,7 @@ use muniment_client::LedgerRecord;
 use muniment_findings::exchanges::Totals;
 use muniment_findings::packing::Packed;
 use muniment_findings::read::{Sink as _, sort_of_report};
-use muniment_findings::reports::Tally;
+use muniment_findings::reports::{Omissions, Tally};
 use muniment_findings::sum::{Sign, Sum};
 use muniment_findings::{Figures, View, packed, summed};
 use muniment_reader::Result;
@@ -41,9 +41,10 @@ pub(crate) struct Counts {
     pub(crate) figures: Figures,
     pub(crate) totals: Totals,
     pub(super) tally: Tally,
+    pub(crate) omissions: Omissions,
 }
 
-summed!(Counts { records, figures, totals, tally });
+summed!(Counts { records, figures, totals, tally, omissions });
 
 impl Counts {
     pub(crate) fn add_record(&mut self, found: &LedgerRecord, view: &View) {

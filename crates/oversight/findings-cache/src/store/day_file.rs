@@ -51,9 +51,10 @@ pub(super) struct DayIndex {
     pub(super) findings: Blob,
     pub(super) exchanges: Blob,
     pub(super) uses: Blob,
+    pub(super) omissions: Blob,
 }
 
-packed!(DayIndex { whole, hours, findings, exchanges, uses } if Self::has_possible_hours);
+packed!(DayIndex { whole, hours, findings, exchanges, uses, omissions } if Self::has_possible_hours);
 
 impl DayIndex {
     fn has_possible_hours(&self) -> bool {
@@ -88,6 +89,7 @@ impl DayResults {
             findings: self.findings.write(&mut writer)?,
             exchanges: self.exchanges.write(&mut writer)?,
             uses: writer.append(&self.uses.to_packed())?,
+            omissions: writer.append(&whole.omissions.to_packed())?,
         };
         Ok((writer.finish(dir, &index)?, xxh3_64(&index.hours.to_packed())))
     }

@@ -34,7 +34,7 @@ impl Store {
         self.head.days.iter().map(|(day, index)| (*day, index.checksum))
     }
 
-    /// Visits the rows of one day, in no order.
+    /// Visits the rows of one day, in no order. None is about an expired report.
     pub fn each_row<E: From<Error> + From<serde_json::Error>>(
         &self,
         list: DayList,
@@ -45,6 +45,9 @@ impl Store {
 
         match list {
             DayList::Findings => self.each_item(&self.findings(&period)?, |entry: &Entry, json| {
+                if entry.finding.is_expired {
+                    return Ok(());
+                }
                 visit(DayRow {
                     json,
                     leaves: leaves_of(&entry.finding),

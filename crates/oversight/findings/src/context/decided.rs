@@ -23,7 +23,7 @@ impl Judge<'_> {
             let subject = self.subject(decision);
             let Some(finding) = finding_for(decision, subject.as_ref(), &mut view.findings) else { continue };
 
-            self.apply(decision, finding);
+            apply(decision, self.changed_by(decision, finding), finding);
             established.extend(subject.map(|subject| (decision.leaf.0, subject)));
         }
 
@@ -41,35 +41,6 @@ impl Judge<'_> {
             DecidedBy::Acceptance(_) => true,
             DecidedBy::Case(_) | DecidedBy::WithheldCase => {
                 !self.context.is_own_dispute(decision.decider, decision.bureau, self.found)
-            }
-        }
-    }
-
-    fn apply(&self, decision: &Decision, finding: &mut Finding) {
-        let decided = Decided {
-            leaf: decision.leaf.0,
-            decider: decision.decider,
-            ruling: decision.ruling.into(),
-            text: decision.text.clone(),
-            changed_by: self.changed_by(decision, finding),
-        };
-
-        let accepts_claim = decision.ruling == Ruling::Accepted && finding.is_claim();
-        finding.was_established |= accepts_claim || decision.ruling == Ruling::Upheld;
-        finding.first_decided_in.get_or_insert(decision.leaf.0);
-        finding.accepted_ms = finding.accepted_ms.max(decision.accepted_at.0);
-
-        match decision.source {
-            DecidedBy::Acceptance(_) if decision.is_retracted => {}
-            DecidedBy::Acceptance(_) => finding.acceptance = Some(decided),
-            DecidedBy::WithheldCase => {
-                finding.closing = Some(decided);
-                finding.is_closing_withheld = true;
-            }
-            DecidedBy::Case(case) => {
-                finding.closing = Some(decided);
-                finding.is_closing_withheld = false;
-                finding.case = Some(case);
             }
         }
     }
@@ -140,7 +111,7 @@ impl Judge<'_> {
         let statement = Statement::of(record)?;
         let (parties, side) = seen.parties.as_ref()?;
 
-        let mut finding = self.blank(decision.kind);
+        let mut finding = Finding::from_stub(self.found, decision.kind);
         let is_others_report = decision.bureau != seen.submitter && !statement.exchange.is_empty();
         let sides: &[usize] = match decision.kind {
             _ if finding.is_about_pair() && is_others_report => &[1 - side],
@@ -158,10 +129,40 @@ impl Judge<'_> {
         if finding.is_about_use() {
             finding.provider = parties[PROVIDER].accused().filter(|provider| *provider != decision.bureau);
         }
-        if finding.is_about_pair() || decision.ruling == Ruling::Accepted {
+        if decision.bureau != seen.submitter {
             finding.claimant = Some(seen.submitter);
         }
         Some(finding)
+    }
+}
+
+/// Gives a finding a decision. `changed_by` is the latest record that has changed the finding since.
+pub(super) fn apply(decision: &Decision, changed_by: Option<u64>, finding: &mut Finding) {
+    let decided = Decided {
+        leaf: decision.leaf.0,
+        decider: decision.decider,
+        ruling: decision.ruling.into(),
+        text: decision.text.clone(),
+        changed_by,
+    };
+
+    let accepts_claim = decision.ruling == Ruling::Accepted && finding.is_claim();
+    finding.was_established |= accepts_claim || decision.ruling == Ruling::Upheld;
+    finding.first_decided_in.get_or_insert(decision.leaf.0);
+    finding.accepted_ms = finding.accepted_ms.max(decision.accepted_at.0);
+
+    match decision.source {
+        DecidedBy::Acceptance(_) if decision.is_retracted => {}
+        DecidedBy::Acceptance(_) => finding.acceptance = Some(decided),
+        DecidedBy::WithheldCase => {
+            finding.closing = Some(decided);
+            finding.is_closing_withheld = true;
+        }
+        DecidedBy::Case(case) => {
+            finding.closing = Some(decided);
+            finding.is_closing_withheld = false;
+            finding.case = Some(case);
+        }
     }
 }
 

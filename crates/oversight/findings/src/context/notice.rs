@@ -138,7 +138,7 @@ impl Judge<'_> {
             occurred_ms: used.version.start().0,
             noticed_ms: used.version.accepted_at.0,
             accepted_ms: used.version.accepted_at.0,
-            ..self.blank(kind)
+            ..Finding::from_stub(self.found, kind)
         }
     }
 
@@ -167,22 +167,7 @@ impl Judge<'_> {
             bureau: Some(stated.submitter),
             flags: flags.0,
             is_corrected,
-            ..self.blank(FindingType::Form)
+            ..Finding::from_stub(self.found, FindingType::Form)
         })
-    }
-
-    /// A finding that has only its type, and what the record's stub says.
-    pub(super) fn blank(&self, kind: FindingType) -> Finding {
-        let stub = &self.found.stub;
-
-        Finding {
-            leaf: self.found.leaf.0,
-            submitter: stub.submitter.0,
-            kind: kind.into(),
-            occurred_ms: stub.occurred_at.0,
-            noticed_ms: stub.accepted_at.0,
-            accepted_ms: stub.accepted_at.0,
-            ..Finding::default()
-        }
     }
 }

@@ -8,9 +8,6 @@ use crate::finding::{Finding, FindingType, State};
 use crate::sum::{Sign, Sum as _};
 use crate::summed;
 
-const SERVED: &[FindingType] = &[FindingType::OutsideGrant, FindingType::OverQuota, FindingType::Withdrawn];
-const REFUSED: &[FindingType] = &[FindingType::Attempt];
-
 #[derive(Clone, Copy)]
 enum Figure {
     Exchanges,
@@ -28,10 +25,13 @@ enum Figure {
 const FIGURES: [(&str, &str); 9] = [
     ("exchanges", "exchanges between bureaus that both sides should have reported"),
     ("both_reported", "of those, reported by two bureaus"),
-    ("served_established", "served uses that the bureau accepted or a supervisor upheld as a misuse"),
-    ("served_claimed", "served uses with a finding that is open or answered"),
-    ("refused_established", "refused requests that the bureau accepted or a supervisor upheld as a misuse"),
-    ("refused_claimed", "refused requests with a finding that is open or answered"),
+    ("served_established", "findings about served uses that the bureau accepted or a supervisor upheld"),
+    ("served_claimed", "findings about served uses that are open or answered"),
+    (
+        "refused_established",
+        "findings about refused requests that the bureau accepted or a supervisor upheld",
+    ),
+    ("refused_claimed", "findings about refused requests that are open or answered"),
     ("not_due", "single reports whose other half is not due yet"),
     ("findings", "findings that a bureau is expected to answer"),
     ("findings_answered", "of those, answered or decided"),
@@ -51,13 +51,24 @@ impl Pilot {
         self.counts[figure as usize] += usize::from(applies);
     }
 
+    /// Counts a finding as the totals by state do, so that both have the same number of misuses.
     pub(super) fn add_finding(&mut self, finding: &Finding) {
-        self.count(Figure::Findings, true);
-        self.count(Figure::Answered, !finding.awaits_reply());
+        self.count(Figure::Findings, finding.needs_reply());
+        self.count(Figure::Answered, finding.needs_reply() && !finding.awaits_reply());
+
+        let (established, undecided) = match finding.kind() {
+            FindingType::OutsideGrant | FindingType::OverQuota | FindingType::Withdrawn => {
+                (Figure::ServedEstablished, Figure::ServedUndecided)
+            }
+            FindingType::Attempt => (Figure::RefusedEstablished, Figure::RefusedUndecided),
+            FindingType::Missing | FindingType::Differs | FindingType::Form => return,
+        };
+        self.count(established, finding.state() == State::Established);
+        self.count(undecided, matches!(finding.state(), State::Open | State::Answered));
     }
 
     pub(super) fn add_exchange(&mut self, exchange: &Exchange, now: UnixMillis) {
-        self.add_use(&exchange.findings);
+        self.add_use();
         if exchange.only_bureau().is_some() || exchange.is_lone_failure() {
             return;
         }
@@ -72,23 +83,9 @@ impl Pilot {
         self.count(Figure::NotDue, status == Status::Pending || is_early);
     }
 
-    /// Counts one exchange or one use of a licence, however many reports and findings it has.
-    pub(super) fn add_use(&mut self, findings: &[Finding]) {
+    /// Counts one exchange or one use of a licence.
+    pub(super) const fn add_use(&mut self) {
         self.uses += 1;
-
-        for (types, established, undecided) in [
-            (SERVED, Figure::ServedEstablished, Figure::ServedUndecided),
-            (REFUSED, Figure::RefusedEstablished, Figure::RefusedUndecided),
-        ] {
-            let has = |state| {
-                let mut counted = findings.iter().filter(|finding| finding.duplicate.is_none());
-                counted.any(|finding| types.contains(&finding.kind()) && finding.state() == state)
-            };
-            let is_established = has(State::Established);
-
-            self.count(established, is_established);
-            self.count(undecided, !is_established && (has(State::Open) || has(State::Answered)));
-        }
     }
 
     pub(super) fn plus(mut self, other: &Self) -> Self {

@@ -83,7 +83,8 @@ impl Span {
 
 #[derive(Debug, Default)]
 struct Row {
-    by_state: [usize; State::ALL.len()],
+    /// By the bureau on whose word they rest, and then by state.
+    by_word: BTreeMap<u32, [usize; State::ALL.len()]>,
     by_reason: BTreeMap<Reason, usize>,
     changed: usize,
     /// To how many a record that is withheld could give another state.
@@ -91,11 +92,23 @@ struct Row {
     span: Span,
 }
 
-summed!(Row { by_state, by_reason, changed, uncertain, span });
+summed!(Row { by_word, by_reason, changed, uncertain, span });
 
 impl Row {
+    fn in_state(&self, state: State) -> usize {
+        self.by_word.values().map(|by_state| by_state[state as usize]).sum()
+    }
+
     fn states(&self) -> [(&'static str, usize); 4] {
-        State::ALL.map(|state| (state.name(), self.by_state[state as usize]))
+        State::ALL.map(|state| (state.name(), self.in_state(state)))
+    }
+
+    /// How many findings in some states rest on each bureau's word.
+    fn word_of(&self, states: &[State]) -> BTreeMap<u32, usize> {
+        let counts = self.by_word.iter().map(|(bureau, by_state)| {
+            (*bureau, states.iter().map(|state| by_state[*state as usize]).sum::<usize>())
+        });
+        counts.filter(|(_, count)| *count > 0).collect()
     }
 
     fn cleared(&self) -> [(&'static str, usize); 3] {
@@ -113,15 +126,19 @@ impl Row {
             .chain([("changed", self.changed), ("uncertain", self.uncertain)])
     }
 
-    fn in_words(&self, kind: FindingType) -> String {
+    fn in_words(&self, subject: &Subject, bureaus: &Bureaus) -> String {
         let states = counts_in_words(&self.states());
         let reasons = counts_in_words(&self.cleared());
         let mut parts = vec![if reasons.is_empty() { states } else { format!("{states} ({reasons})") }];
 
+        // The subject of a missing or differing report names the other side already.
+        if subject.is_about_use {
+            parts.push(format!("on the word of {}", word_cell(&self.word_of(&State::ALL), bureaus)));
+        }
         if self.changed > 0 {
             parts.push(format!("{} changed since the decision", self.changed));
         }
-        if kind == FindingType::Missing && self.span.count > 1 {
+        if subject.kind == FindingType::Missing && self.span.count > 1 {
             parts.push(self.span.period_in_words());
         }
         if self.uncertain > 0 {
@@ -129,6 +146,15 @@ impl Row {
         }
         parts.join("; ")
     }
+}
+
+/// The bureaus on whose word some findings rest, such as `hefei` or `hefei (3), bozhou (2)`.
+pub(super) fn word_cell(counts: &BTreeMap<u32, usize>, bureaus: &Bureaus) -> String {
+    let named = counts.iter().map(|(bureau, count)| {
+        let name = bureaus.name(BureauNumber(*bureau));
+        if counts.len() == 1 { name } else { format!("{name} ({count})") }
+    });
+    Vec::from_iter(named).join(", ")
 }
 
 /// The counts that are not 0, such as `2 open, 1 cleared`.
@@ -158,7 +184,7 @@ impl States {
         }
 
         let row = self.0.entry(Subject::of(finding)).or_default();
-        row.by_state[finding.state() as usize] += span.count;
+        row.by_word.entry(finding.word_of()).or_default()[finding.state() as usize] += span.count;
         if let Some(reason) = finding.reason() {
             *row.by_reason.entry(reason).or_default() += span.count;
         }
@@ -170,7 +196,20 @@ impl States {
 
     pub(crate) fn total(&self, state: State, is_wanted: impl Fn(&Subject) -> bool) -> usize {
         let wanted = self.0.iter().filter(|(subject, _)| is_wanted(subject));
-        wanted.map(|(_, row)| row.by_state[state as usize]).sum()
+        wanted.map(|(_, row)| row.in_state(state)).sum()
+    }
+
+    /// How many of the wanted findings in some states rest on each bureau's word.
+    pub(crate) fn word_of(
+        &self,
+        states: &[State],
+        is_wanted: impl Fn(&Subject) -> bool,
+    ) -> BTreeMap<u32, usize> {
+        let mut counts = BTreeMap::new();
+        for (_, row) in self.0.iter().filter(|(subject, _)| is_wanted(subject)) {
+            Sum::merge(&mut counts, row.word_of(states), Sign::Plus);
+        }
+        counts
     }
 
     pub(crate) fn uncertain(&self, is_wanted: impl Fn(&Subject) -> bool) -> usize {
@@ -184,6 +223,12 @@ impl States {
 
     pub(super) fn json(&self, bureaus: &Bureaus) -> Vec<PairStatesJson> {
         let name = |bureau: Option<u32>| bureau.map(|number| bureaus.name(BureauNumber(number)));
+
+        let word_json = |(bureau, by_state): (&u32, &[usize; State::ALL.len()])| WordStatesJson {
+            bureau: *bureau,
+            bureau_name: bureaus.name(BureauNumber(*bureau)),
+            by_state: State::ALL.into_iter().zip(*by_state).collect(),
+        };
 
         let rows = self.0.iter().map(|(subject, row)| PairStatesJson {
             bureau: subject.bureau,
@@ -199,7 +244,8 @@ impl States {
             changed: row.changed,
             uncertain: row.uncertain,
             state_uncertain: row.uncertain > 0,
-            by_state: State::ALL.into_iter().zip(row.by_state).collect(),
+            on_word_of: row.by_word.iter().map(word_json).collect(),
+            by_state: State::ALL.into_iter().map(|state| (state, row.in_state(state))).collect(),
         });
         rows.collect()
     }
@@ -207,7 +253,7 @@ impl States {
     pub(crate) fn table(&self, bureaus: &Bureaus, is_wanted: impl Fn(&Subject) -> bool) -> Table {
         let mut columns = vec!["concerns", "other_side", "type"];
         columns.extend(Row::default().counts().map(|(column, _)| column));
-        columns.extend(["first", "last"]);
+        columns.extend(["first", "last", "on_word_of"]);
 
         let name = |number: u32| bureaus.name(BureauNumber(number));
         let rows = self.0.iter().filter(|(subject, _)| is_wanted(subject)).map(|(subject, row)| {
@@ -218,6 +264,7 @@ impl States {
             ];
             cells.extend(row.counts().map(|(_, count)| count.to_string()));
             cells.extend([row.span.first_ms, row.span.last_ms].map(|ms| time(UnixMillis(ms))));
+            cells.push(word_cell(&row.word_of(&State::ALL), bureaus));
             cells
         });
         Table { columns, rows: rows.collect() }
@@ -234,7 +281,11 @@ impl States {
                 Whose::Others => "",
             };
             for (subject, row) in self.0.iter().filter(|(subject, _)| audience.whose(subject) == whose) {
-                lines.push(format!("{prefix}{}: {}", subject.in_words(bureaus), row.in_words(subject.kind)));
+                lines.push(format!(
+                    "{prefix}{}: {}",
+                    subject.in_words(bureaus),
+                    row.in_words(subject, bureaus)
+                ));
             }
         }
 
@@ -262,6 +313,18 @@ pub(super) struct PairStatesJson {
     changed: usize,
     uncertain: usize,
     state_uncertain: bool,
+    /// The same findings, by the bureau on whose word they rest.
+    on_word_of: Vec<WordStatesJson>,
+    #[serde(flatten)]
+    by_state: BTreeMap<State, usize>,
+}
+
+/// The findings of a row that rest on one bureau's word.
+#[derive(Serialize)]
+#[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
+struct WordStatesJson {
+    bureau: u32,
+    bureau_name: String,
     #[serde(flatten)]
     by_state: BTreeMap<State, usize>,
 }

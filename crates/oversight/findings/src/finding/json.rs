@@ -43,6 +43,8 @@ pub struct FindingJson<'a> {
     other_leaf: Option<u64>,
     duplicate_of: Option<u64>,
     moved: bool,
+    /// Whether its report has expired, so that only the decision is known.
+    expired: bool,
     flags: Vec<String>,
     not_rechecked: bool,
     occurred_at_ms: u64,
@@ -103,6 +105,7 @@ impl Finding {
             other_leaf: self.other_leaf,
             duplicate_of: self.duplicate.map(|duplicate| duplicate.of),
             moved: self.is_moved,
+            expired: self.is_expired,
             flags: flags(Verdict(self.flags)),
             not_rechecked: self.is_not_rechecked,
             occurred_at_ms: self.occurred_ms,

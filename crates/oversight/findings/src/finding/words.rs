@@ -90,7 +90,9 @@ impl Finding {
         if self.is_not_rechecked {
             parts.push("a correction was not rechecked".to_owned());
         }
-        if self.is_uncertain() {
+        if self.is_expired {
+            parts.push("the report has expired, so only the decision is known".to_owned());
+        } else if self.is_uncertain() {
             parts.push("as far as you may read".to_owned());
         }
         parts.join("; ")

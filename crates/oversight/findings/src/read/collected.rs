@@ -143,8 +143,7 @@ impl<'a> Collected<'a> {
             if let Some(report) = report.as_ref().filter(|_| Report::carries(finding)) {
                 self.judge_days_of(report);
             } else {
-                self.parts.add_finding(finding);
-                self.sink.finding(finding, kind, &statement)?;
+                self.add_finding(finding, kind, &statement)?;
             }
         }
 
@@ -161,13 +160,19 @@ impl<'a> Collected<'a> {
                     self.judge_days_of(report);
                 }
             } else if statement.is_use && !view.findings.is_empty() {
-                figures.add_use(&view.findings, start);
+                figures.add_use(start);
             }
         }
 
         let Some(report) = report else { return Ok(()) };
         self.claims.add(found, &report, context)?;
         self.pairing.add(&report)
+    }
+
+    /// Counts and lists a finding that no exchange carries.
+    pub(super) fn add_finding(&mut self, finding: &Finding, kind: Kind, about: &Statement<'_>) -> Result<()> {
+        self.parts.add_finding(finding);
+        self.sink.finding(finding, kind, about)
     }
 
     fn judge_days_of(&mut self, report: &Report) {

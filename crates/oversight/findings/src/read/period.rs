@@ -97,6 +97,9 @@ impl<'a> Evaluator<'a> {
             scanned: Default::default(),
             followed_up: BTreeSet::new(),
         };
+        for (kind, finding) in Box::pin(self.expired_findings(period)).await? {
+            progress.collected.add_finding(&finding, kind, &Statement::default())?;
+        }
         self.read_other_kinds(Days::of_period(period), kinds, &mut progress).await?;
         Box::pin(self.read_reports(Days::of_period(period), &mut progress)).await?;
 

@@ -12,8 +12,8 @@ use muniment_reader::{Basis, Bureaus, Result, Source};
 use serde::Serialize;
 use serde_json::{Number, Value, json};
 
-use super::cannot_tell;
 use super::delays::Delays;
+use super::{cannot_tell, mark_expired};
 use crate::exchanges::{By, DayTotalJson, Status, Totals, TotalsJson, hex};
 use crate::figures::{Audience, Figures, FindingTotalsJson, Section, States, Subject, Table, Whose};
 use crate::finding::State;
@@ -242,6 +242,17 @@ impl Effectiveness {
         Self { periods, tallies, terminals, bureaus, audience, basis }
     }
 
+    /// Says what a floor has taken out of its periods.
+    ///
+    /// # Errors
+    /// If a period ends before the floor, and has no exchange.
+    pub fn under_floor(mut self, floor: UnixMillis) -> Result<Self> {
+        for (period, tally) in self.periods.iter().zip(&self.tallies) {
+            mark_expired(&mut self.basis, floor, period, tally.totals.all.exchanges() == 0)?;
+        }
+        Ok(self)
+    }
+
     /// What it covers.
     #[must_use]
     pub const fn basis(&self) -> &Basis {
@@ -298,12 +309,23 @@ impl Effectiveness {
         counted.extend(self.certificate_rows());
 
         let pilot = self.pilot_rows(is_for_programs);
+        let expiry = Vec::from_iter(self.expiry_row());
         let parts = if is_for_programs {
-            [counted, pilot, self.state_rows()]
+            [counted, pilot, self.state_rows(), expiry]
         } else {
-            [pilot, self.state_rows(), counted]
+            [expiry, pilot, self.state_rows(), counted]
         };
         Table { columns: vec!["figure", "before", "after", "meaning"], rows: parts.concat() }
+    }
+
+    /// A row with the floor, under each period that begins before it.
+    fn expiry_row(&self) -> Option<Vec<String>> {
+        let floor = UnixMillis(self.basis.expired_before_ms?);
+        let cell = |period: &Range<UnixMillis>| if period.start < floor { utc(floor) } else { String::new() };
+
+        let [before, after] = self.periods.each_ref().map(cell);
+        let meaning = "INCOMPLETE: reports accepted before this time have expired, and are not counted";
+        Some(vec!["expired_before".to_owned(), before, after, meaning.to_owned()])
     }
 
     /// A row for each certificate that is shared in either period.
@@ -352,11 +374,12 @@ impl Effectiveness {
 
             for state in State::ALL {
                 let [before, after] = periods.map(|states| states.total(state, is_wanted).to_string());
+                let word = self.word_in_words(state, is_wanted);
                 rows.push(vec![
                     format!("{prefix}_{}", state.name()),
                     before,
                     after,
-                    format!("{meaning}{caveat}"),
+                    format!("{meaning}{word}{caveat}"),
                 ]);
             }
 
@@ -365,6 +388,17 @@ impl Effectiveness {
             rows.push(vec![format!("{prefix}_uncertain"), before, after, meaning.to_owned()]);
         }
         rows
+    }
+
+    /// On whose word the wanted findings in a state rest, in either period. Empty if there are none.
+    fn word_in_words(&self, state: State, is_wanted: impl Fn(&Subject) -> bool) -> String {
+        let mut bureaus = BTreeSet::new();
+        for tally in &self.tallies {
+            bureaus.extend(tally.figures.states.word_of(&[state], &is_wanted).into_keys());
+        }
+
+        let names = Vec::from_iter(bureaus.into_iter().map(|bureau: u32| self.bureaus.label(bureau)));
+        if names.is_empty() { String::new() } else { format!(", on the word of {}", names.join(" and ")) }
     }
 
     /// The totals of each group. `is_for_programs` adds the columns that tables leave out.

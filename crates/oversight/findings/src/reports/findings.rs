@@ -27,7 +27,7 @@ pub use self::since::accepted_to_arise_in;
 pub(crate) use self::since::{arose_in, earliest_claimed};
 use self::table::SharedLine;
 pub use self::table::shared_line;
-use super::Array;
+use super::{Array, mark_expired};
 use crate::figures::{Audience, Figures, FindingTotalsJson, PilotDayJson, Span, States};
 use crate::json::sorted;
 use crate::read::Evaluator;
@@ -58,6 +58,8 @@ pub struct Findings {
     pub attention: Attention,
     /// The figures, whatever was selected.
     figures: Figures,
+    /// Whether any finding was selected.
+    has_selected: bool,
     /// The states of what was selected.
     selected: States,
     awaiting: AwaitingRows,
@@ -150,7 +152,7 @@ impl Findings {
         };
 
         found.each::<Error>(|entry| {
-            let is_named = records.binary_search_by_key(&entry.finding.leaf, |found| found.leaf.0).is_ok();
+            let is_named = current.binary_search_by_key(&entry.finding.leaf, |found| found.leaf.0).is_ok();
             if is_named && !entry.finding.is_moved {
                 entries.push(entry);
             }
@@ -191,6 +193,15 @@ impl Findings {
         let (_, figures) = Box::pin(evaluator.period(claimed, &[], &mut lister)).await?;
 
         Ok(lister.finish(evaluator.basis.clone(), evaluator.bureaus.clone(), figures))
+    }
+
+    /// Says what a floor has taken out of the list for a period.
+    ///
+    /// # Errors
+    /// If the period ends before the floor, and the list is empty.
+    pub fn under_floor(mut self, floor: UnixMillis, period: &Range<UnixMillis>) -> Result<Self> {
+        mark_expired(&mut self.basis, floor, period, !self.has_selected)?;
+        Ok(self)
     }
 
     /// The states of the selected findings: a line for each pair of bureaus and type.

@@ -8,7 +8,7 @@ use muniment_core::UnixMillis;
 use muniment_reader::{Basis, Bureaus, Error, Result, Source, Spool};
 use serde::{Serialize, Serializer};
 
-use super::{Array, Element, cannot_tell};
+use super::{Array, Element, cannot_tell, mark_expired};
 use crate::exchanges::{By, Exchange, Line, Status, Totals, TotalsJson, TrafficJson};
 use crate::figures::{Audience, Figures, FindingTotalsJson, Section, Table};
 use crate::json::sorted;
@@ -97,6 +97,15 @@ impl Reconciliation {
 
         let audience = evaluator.audience();
         lister.finish(evaluator.basis, evaluator.bureaus, audience, figures, totals)
+    }
+
+    /// Says what a floor has taken out of its period.
+    ///
+    /// # Errors
+    /// If the period ends before the floor, and has no exchange.
+    pub fn under_floor(mut self, floor: UnixMillis, period: &Range<UnixMillis>) -> Result<Self> {
+        mark_expired(&mut self.basis, floor, period, self.totals.all.exchanges() == 0)?;
+        Ok(self)
     }
 
     /// What it covers.

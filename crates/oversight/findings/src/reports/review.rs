@@ -1,25 +1,29 @@
 //! The access review: each grant's terms in force, and whether it is still used.
 
 mod last_uses;
+mod omissions;
 mod uses;
 
 use muniment_core::limits::{CLAIMED_TIME_MS, FUTURE_MS};
 use muniment_core::{LeafIndex, UnixMillis};
-use muniment_io::{UsageError, utc};
+use muniment_io::utc;
 use muniment_reader::grant::{ENDING_DAYS, GrantFacts, GrantState, PresentGrant, terms_at};
 use muniment_reader::words::local;
-use muniment_reader::{Basis, DAY_MS, Ledger, Result, Source};
+use muniment_reader::{Basis, DAY_MS, Error, Ledger, Result, Source};
 use muniment_state_machine::state::entities::Authorisation;
 use muniment_state_machine::state::period::Period;
 use serde::Serialize;
 
 pub use self::last_uses::USES;
 use self::last_uses::{LastUses, Use};
+pub use self::omissions::Omissions;
+use self::omissions::{Unstated, offered_items};
 pub use self::uses::Uses;
 use crate::figures::Table;
 use crate::grants::Grants;
 use crate::known::Known;
 use crate::read::Evaluator;
+use crate::sum::Sum as _;
 
 /// An authorisation's terms at some time.
 #[derive(Clone, Debug, Serialize)]
@@ -119,6 +123,8 @@ struct Usage {
     /// One member's current counter.
     rows: Option<u64>,
     last_use: Option<Use>,
+    /// Its accesses in the reviewed days that state no purpose or no items, although the grant limits them.
+    unstated: Unstated,
 }
 
 impl Review {
@@ -138,14 +144,15 @@ impl Review {
         let evaluator = Evaluator::open(source, source.now()).await?;
         check_no_use_has_expired(since, evaluator.context.floor)?;
         let grants = evaluator.read_grants(Grants::default()).await?;
+        let offered = offered_items(&evaluator, &grants).await?;
 
         let stored = known.and_then(|known| {
-            let mut uses = LastUses::new(&grants, window.clone());
+            let mut uses = LastUses::new(&grants, &offered, window.clone());
             let (unread, basis) = uses.add_known(known, &evaluator.context.owners.today)?;
             Some((uses, unread, basis))
         });
         let (mut uses, unread, basis) = stored.unwrap_or_else(|| {
-            let uses = LastUses::new(&grants, window.clone());
+            let uses = LastUses::new(&grants, &offered, window.clone());
             let unread = [uses.days()].into();
             (uses, unread, evaluator.basis.clone())
         });
@@ -157,8 +164,9 @@ impl Review {
 
         let open =
             grants.known.iter().filter_map(|(leaf, history)| Some((*leaf, history.as_ref()?.latest())));
-        let reviewed: Vec<_> =
-            open.map(|(leaf, latest)| Reviewed::of(leaf, latest, uses.of(leaf), options)).collect();
+        let reviewed: Vec<_> = open
+            .map(|(leaf, latest)| Reviewed::of(leaf, latest, uses.of(leaf), uses.omissions.of(leaf), options))
+            .collect();
         let basis =
             Basis { records: grants.known.len(), withheld: grants.known.len() - reviewed.len(), ..basis };
         Ok(Self { basis, options, grants: reviewed })
@@ -207,6 +215,8 @@ impl Review {
             "consumer_rows",
             "provider_last_use",
             "consumer_last_use",
+            "provider_unstated",
+            "consumer_unstated",
         ];
         Table { columns: columns.into(), rows: self.grants.iter().map(Reviewed::cells).collect() }
     }
@@ -216,13 +226,14 @@ impl Review {
     pub fn summary(&self) -> Vec<String> {
         let ReviewOptions { at_ms, unused_days, expiring_days } = self.options;
         let marked = |mark| self.grants.iter().filter(|grant| grant.marks.contains(&mark)).count();
-        let [unused, expiring] = [Mark::NoUseReported, Mark::Expiring].map(marked);
+        let [unused, expiring, unstated] = [Mark::NoUseReported, Mark::Expiring, Mark::Unstated].map(marked);
 
         vec![
             format!(
                 "at {}: {unused} with no use reported in {unused_days} days, {expiring} expiring within {expiring_days} days",
                 utc(UnixMillis(at_ms))
             ),
+            format!("{unstated} with accesses in those days that state no purpose or no items, although the grant limits them"),
             format!("a last use is shown only within those {unused_days} days: for more, raise --unused"),
             "the rows are one member's counters of today, and are NOT PROVEN; without a quota they are as first reported".to_owned(),
             format!("grants: {}", self.basis),
@@ -231,26 +242,27 @@ impl Review {
 }
 
 /// A grant would seem unused if its last use has expired. A use can end long after the ledger has accepted it.
-fn check_no_use_has_expired(since: UnixMillis, floor: UnixMillis) -> Result<(), UsageError> {
+fn check_no_use_has_expired(since: UnixMillis, floor: UnixMillis) -> Result<()> {
     let earliest = UnixMillis(floor.0 + CLAIMED_TIME_MS + FUTURE_MS);
     if floor.0 == 0 || since >= earliest {
         return Ok(());
     }
 
-    Err(UsageError(format!(
+    Err(Error::Expired(format!(
         "the review would look for uses since {}, but those before {} may have expired: review a later or shorter time",
         utc(since),
         utc(earliest)
     )))
 }
 
-/// Why a current grant needs a look.
+/// Why a grant needs a look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "typescript", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 enum Mark {
     NoUseReported,
     Expiring,
+    Unstated,
 }
 
 impl Mark {
@@ -258,6 +270,7 @@ impl Mark {
         match self {
             Self::NoUseReported => "no use reported",
             Self::Expiring => "expiring",
+            Self::Unstated => "purpose or items not stated",
         }
     }
 }
@@ -267,6 +280,7 @@ impl Reviewed {
         leaf: LeafIndex,
         authorisation: &Authorisation,
         uses: [Option<Use>; 2],
+        unstated: [Unstated; 2],
         options: ReviewOptions,
     ) -> Self {
         let at = UnixMillis(options.at_ms);
@@ -279,8 +293,10 @@ impl Reviewed {
             marks.extend((uses == [None; 2]).then_some(Mark::NoUseReported));
             marks.extend(ends_at_ms.is_some_and(|end| end <= horizon_ms).then_some(Mark::Expiring));
         }
+        marks.extend((!unstated.is_zero()).then_some(Mark::Unstated));
 
-        let [provider, consumer] = uses.map(|last_use| Usage { rows: None, last_use });
+        let [provider, consumer] =
+            std::array::from_fn(|side| Usage { rows: None, last_use: uses[side], unstated: unstated[side] });
         let Authorisation { submitter, grantor, grantee, .. } = authorisation.clone();
         Self {
             leaf: leaf.0,
@@ -328,6 +344,8 @@ impl Reviewed {
             rows(&self.consumer),
             last_use(&self.provider),
             last_use(&self.consumer),
+            self.provider.unstated.in_words(),
+            self.consumer.unstated.in_words(),
         ]
     }
 }

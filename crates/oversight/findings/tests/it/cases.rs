@@ -222,3 +222,23 @@ fn a_case_about_an_unflagged_report_follows_the_corrections_of_either_copy() {
         assert_eq!(model.state(BOZHOU, copies[0]), "established upheld, changed, returns to 4");
     }
 }
+
+#[test]
+fn accepting_a_case_also_accepts_its_findings_for_the_provider() {
+    let ((mut model, claim), all) = (Model::claimed(), Selection::default());
+    let case = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[claim]));
+
+    model.say(&saying(Answer::Accept), &[case], &all).unwrap();
+    assert_eq!(
+        [HEFEI, BOZHOU, AUDITOR].map(|caller| model.state(caller, claim)),
+        ["established accepted"; 3]
+    );
+    assert_eq!(
+        [HEFEI, AUDITOR].map(|caller| model.finding(caller, claim)["reply"]["text"].clone()),
+        ["", "Why"]
+    );
+
+    assert!(model.say(&saying(Answer::Deny), &[case], &all).unwrap_err().contains("--retract"));
+    model.say(&Replying { retract: true, ..saying(Answer::Deny) }, &[case], &all).unwrap();
+    assert_eq!([HEFEI, BOZHOU, AUDITOR].map(|caller| model.state(caller, claim)), ["answered denied"; 3]);
+}

@@ -6,6 +6,7 @@ pub(crate) mod everyday;
 mod faults;
 mod following;
 mod many_grants;
+mod omissions;
 mod other_half;
 mod retention;
 mod rivals;

@@ -89,8 +89,8 @@ fn another_bureau_s_300_uses_of_our_data_are_not_added_to_our_9() {
     assert_eq!(
         summary(&model, BOZHOU)[1..3],
         [
-            "by us: outside-grant concerning bozhou, of hefei's data: 9 open",
-            "of our data: outside-grant concerning wuhu, of bozhou's data: 300 open"
+            "by us: outside-grant concerning bozhou, of hefei's data: 9 open; on the word of bozhou",
+            "of our data: outside-grant concerning wuhu, of bozhou's data: 300 open; on the word of wuhu"
         ]
     );
     assert_eq!(model.reconcile(BOZHOU, &DECEMBER)["reader"], json!({"bureau": BOZHOU, "reads_all": false}));

@@ -134,7 +134,7 @@ fn a_decided_claim_is_not_corrected_by_the_expiry_of_its_other_half() {
 }
 
 #[test]
-fn what_is_said_about_a_deleted_report_gives_it_no_state() {
+fn only_a_decision_gives_a_deleted_report_a_finding() {
     let (mut model, _) = granted(json!({}));
     let misuse = model.add(BOZHOU, &access("consumer", "a", NOW, json!({})));
     let opened = model.add(AUDITOR, &case(NOW, BOZHOU, "outside-grant", &[misuse]));
@@ -142,10 +142,13 @@ fn what_is_said_about_a_deleted_report_gives_it_no_state() {
 
     model.add(BOZHOU, &correction(model.now, misuse, "rows", 2));
     model.add(BOZHOU, &reply(model.now, "deny outside-grant", misuse, &[]));
-    model.add(AUDITOR, &closing(model.now, opened, "upheld", &[]));
-
     for caller in [HEFEI, BOZHOU, AUDITOR] {
         assert_eq!(model.listed(caller), []);
+    }
+
+    model.add(AUDITOR, &closing(model.now, opened, "upheld", &[]));
+    for caller in [BOZHOU, AUDITOR] {
+        assert_eq!(model.listed(caller), [(misuse, "outside_grant".to_owned())]);
     }
     assert!(model.first_case().contains(&format!("upheld (not checked for leaf {misuse}: deleted)")));
 

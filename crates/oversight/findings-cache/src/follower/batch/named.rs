@@ -8,13 +8,14 @@ use muniment_core::follow_up::ToldClosing;
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Question, Record};
 use muniment_core::{Kind, LeafIndex};
+use muniment_findings::context::expired_report_time;
 use muniment_findings::follow_up::Reply;
 use muniment_findings::read::{sort_of_report, spellings};
 use muniment_findings::sum::Sign;
 use muniment_reader::corrections::copies::content;
 use muniment_reader::reads::{CONCURRENCY, is_permitted, scan_until};
 use muniment_reader::statement::Statement;
-use muniment_reader::{Error, Result};
+use muniment_reader::{DAY_MS, Error, Result};
 
 use super::Batch;
 use crate::follower::reach::{Since, Topic, id_hash, versions};
@@ -94,6 +95,11 @@ impl Batch<'_> {
     fn keep_one(&mut self, found: &LedgerRecord) -> Result<()> {
         self.memory.rows.put(Shelf::Named.key(&[found.leaf.0]), found);
         self.memory.corrections.add_target(found);
+
+        // An expired report is not kept, but its day lists what people have established about it.
+        if found.is_deleted() {
+            self.memory.state.schedule.mark(Cause::Named, expired_report_time(found).0 / DAY_MS);
+        }
 
         // What is said about a correction or a case passes on to its records. Nothing passes through a reply.
         if [Kind::Corrected, Kind::CaseOpened].map(Kind::number).contains(&found.stub.kind) {

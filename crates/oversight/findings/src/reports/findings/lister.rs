@@ -23,6 +23,7 @@ pub struct Lister<'a> {
     pub accepted: Option<&'a Range<UnixMillis>>,
     audience: Audience,
     attention: Attention,
+    has_selected: bool,
     selected: States,
     /// The selected findings that await a reply.
     pub awaiting: AwaitingRows,
@@ -42,6 +43,7 @@ impl<'a> Lister<'a> {
             accepted,
             audience,
             attention: Attention::default(),
+            has_selected: false,
             selected: States::default(),
             awaiting: AwaitingRows::of(selection.inbox_of),
             shared: BTreeMap::new(),
@@ -58,6 +60,7 @@ impl<'a> Lister<'a> {
             return false;
         }
 
+        self.has_selected = true;
         self.selected.add_all(finding, all.span());
         self.awaiting.count(finding, all);
         if let Some(line) = shared_line(finding) {
@@ -96,13 +99,14 @@ impl<'a> Lister<'a> {
 
     /// The list, with the figures of all that was examined.
     pub fn finish(self, basis: Basis, bureaus: Bureaus, figures: Figures) -> Findings {
-        let Self { audience, attention, selected, awaiting, shared, listed, .. } = self;
+        let Self { audience, attention, has_selected, selected, awaiting, shared, listed, .. } = self;
         Findings {
             basis,
             bureaus,
             audience,
             attention,
             figures,
+            has_selected,
             selected,
             awaiting,
             shared,

@@ -10,6 +10,7 @@ use muniment_core::{BureauNumber, Kind, LeafIndex, UnixMillis};
 use muniment_reader::Result;
 use muniment_reader::reads::{get_each, of_kinds};
 
+use crate::context::expired_report_time;
 use crate::exchanges::margin_ms;
 use crate::finding::{Finding, FindingType};
 use crate::follow_up::Decision;
@@ -54,7 +55,9 @@ async fn earliest_touched(evaluator: &mut Evaluator<'_>, since: UnixMillis) -> R
 
     let mut earliest_ms = from_ms;
     let mut visit = |found: &LedgerRecord| {
-        if found.record.is_some() {
+        if evaluator.context.is_expired(found) {
+            earliest_ms = earliest_ms.min(expired_report_time(found).0);
+        } else if found.record.is_some() {
             let corrected = corrections.of(found).filter_map(|correction| correction.new_start());
             let start = corrected.fold(found.stub.occurred_at, UnixMillis::min);
             // The other half may be that much older, and differs only now.

@@ -1,4 +1,4 @@
-//! Finds each side's last use of each grant within a time.
+//! Finds each side's last use of each grant within a time, and counts the omissions of the UTC days that it touches.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,10 +6,11 @@ use muniment_client::LedgerRecord;
 use muniment_core::v1::Question;
 use muniment_core::{Kind, LeafIndex};
 use muniment_reader::reads::get_each;
-use muniment_reader::{Basis, Parties, Result};
+use muniment_reader::{Basis, DAY_MS, Parties, Result};
 use muniment_state_machine::state::period::Period;
 use serde::Serialize;
 
+use super::omissions::{OmissionCounter, Omissions};
 use super::uses::User;
 use crate::context::Context;
 use crate::exchanges::Days;
@@ -33,11 +34,20 @@ pub(super) struct LastUses<'a> {
     grants: &'a Grants,
     window: Period,
     found: BTreeMap<LeafIndex, [Option<Use>; 2]>,
+    pub(super) omissions: OmissionCounter<'a>,
+    /// The days whose omissions were known, and must not be counted again.
+    counted_days: BTreeSet<u64>,
 }
 
 impl<'a> LastUses<'a> {
-    pub(super) const fn new(grants: &'a Grants, window: Period) -> Self {
-        Self { grants, window, found: BTreeMap::new() }
+    /// `offered` has the items of the data sets.
+    pub(super) const fn new(
+        grants: &'a Grants,
+        offered: &'a BTreeMap<String, Vec<String>>,
+        window: Period,
+    ) -> Self {
+        let omissions = OmissionCounter::new(grants, offered, window.until);
+        Self { grants, window, found: BTreeMap::new(), omissions, counted_days: BTreeSet::new() }
     }
 
     pub(super) fn of(&self, grant: LeafIndex) -> [Option<Use>; 2] {
@@ -53,21 +63,39 @@ impl<'a> LastUses<'a> {
         *last = (*last).max(Some(Use { at_ms, leaf: leaf.0, submitter: user.submitter }));
     }
 
+    /// Adds a record that was found by reading `days`.
+    fn add_record(&mut self, found: &LedgerRecord, view: &View, days: Days, today: &Parties) {
+        let Some((user, claimed)) = User::of(found, view) else { return };
+
+        if let Some(within) = self.window.overlap(&claimed)
+            && let Some(side) = user.side(self.grants, today)
+        {
+            self.add(&user, side, within.from.0, found.leaf);
+        }
+
+        let day = claimed.from.0 / DAY_MS;
+        if days.touches(Days::one(day)) && !self.counted_days.contains(&day) {
+            let mut single = Omissions::default();
+            single.add(found, view);
+            self.omissions.try_add(&single, today);
+        }
+    }
+
     /// Adds the uses that touch some days. The evaluator must cover all time.
     pub(super) async fn read(&mut self, evaluator: &mut Evaluator<'_>, days: Days) -> Result<()> {
+        let question: Question = on_days(days, &USES);
+        let moved = evaluator.moved_into(on_days(days.possible_starts(), &[]).occurred);
+
+        // The question may find a moved record too.
+        let mut is_added: BTreeMap<LeafIndex, bool> = moved.iter().map(|leaf| (*leaf, false)).collect();
         let mut add = |found: &LedgerRecord, view: View, context: &Context| {
-            if let Some((user, claimed)) = User::of(found, &view)
-                && !context.is_expired(found)
-                && let Some(within) = self.window.overlap(&claimed)
-                && let Some(side) = user.side(self.grants, &context.owners.today)
-            {
-                self.add(&user, side, within.from.0, found.leaf);
+            let was_added =
+                is_added.get_mut(&found.leaf).is_some_and(|is_added| std::mem::replace(is_added, true));
+            if !was_added && !context.is_expired(found) {
+                self.add_record(found, &view, days, &context.owners.today);
             }
             Ok(())
         };
-
-        let question: Question = on_days(days, &USES);
-        let moved = evaluator.moved_into(on_days(days.possible_starts(), &[]).occurred);
 
         let plan = evaluator.plan().await?;
         let mut deferred = Deferred::new();
@@ -82,7 +110,7 @@ impl<'a> LastUses<'a> {
     }
 
     /// Only each day's last uses are known. This returns the days that must still be read, because the window
-    /// ends before such a use, or begins within one.
+    /// ends before such a use or begins within one, or because their omissions cannot be counted together.
     pub(super) fn add_known(
         &mut self,
         known: &dyn Known,
@@ -91,7 +119,15 @@ impl<'a> LastUses<'a> {
         let days = self.days();
         let mut unsure = BTreeSet::new();
 
-        let basis = known.last_uses(days.possible_starts(), &mut |uses| {
+        let basis = known.last_uses(days.possible_starts(), &mut |day, uses, omissions| {
+            if days.touches(Days::one(day)) {
+                if self.omissions.try_add(&omissions, today) {
+                    self.counted_days.insert(day);
+                } else {
+                    unsure.insert(Days::one(day));
+                }
+            }
+
             for ((user, ahead), latest) in uses.0 {
                 let Some(side) = user.side(self.grants, today) else { continue };
 

@@ -134,13 +134,14 @@ fn some_result(source: &WithStore<Caller<'_>>, random: &mut Random) -> Value {
         Selection { late_by: Some(BureauNumber(HEFEI)), once: true, ..Selection::default() },
     ]);
 
+    let involving = Listed { matched: false, involving: Some("2"), count };
     match random.below(9) {
-        0 => json!(block_on(source.findings(&period, &selection, count)).unwrap()),
-        1 => json!(
-            block_on(source.reconciliation(&period, Listed { matched: false, involving: Some("2"), count }))
-                .unwrap()
-        ),
-        2 | 3 => block_on(source.effectiveness([period, ALWAYS], 1)).unwrap().to_json(),
+        0 => json!(unless_expired(block_on(source.findings(&period, &selection, count)))),
+        1 => json!(unless_expired(block_on(source.reconciliation(&period, involving)))),
+        2 | 3 => {
+            let report = unless_expired(block_on(source.effectiveness([period, ALWAYS], 1)));
+            json!(report.map(|report| report.to_json()))
+        }
         4 | 5 => {
             let at_ms = random.pick(&[now, now, start + 1]);
             let options = ReviewOptions { at_ms, unused_days: random.pick(&[1, 3, 90]), expiring_days: 30 };
@@ -158,14 +159,19 @@ fn some_result(source: &WithStore<Caller<'_>>, random: &mut Random) -> Value {
     }
 }
 
+/// `None` if the result is refused because its period lies before the floor.
+fn unless_expired<T>(result: muniment_reader::Result<T>) -> Option<T> {
+    (!matches!(result, Err(muniment_reader::Error::Expired(_)))).then(|| result.unwrap())
+}
+
 pub(super) fn inbox(
     source: &WithStore<Caller<'_>>,
     accepted: &Range<UnixMillis>,
     selection: &Selection,
     shown: Shown,
 ) -> Value {
-    let Inbox { findings, cases, .. } =
-        block_on(source.inbox(accepted, |_| Ok(selection.clone()), shown)).unwrap();
+    let inbox = unless_expired(block_on(source.inbox(accepted, |_| Ok(selection.clone()), shown)));
+    let Some(Inbox { findings, cases, .. }) = inbox else { return Value::Null };
     let notes = format!("{:?} {:?} {cases:?}", findings.summary(), findings.attention);
 
     let mut lines = Vec::new();
