@@ -54,6 +54,7 @@ export const FINDING_TEXT = table(
     moved: "Its time was corrected, so it is counted on another day",
     notRechecked: "A correction was not rechecked",
     uncertain: "Records that you may not read could give it another state",
+    expired: "The report has expired, so only the decision is known",
     noOwner: "a party of no known bureau",
     noClaimant: "an unidentified bureau",
     line: (heading: string, bureau: string, sentences: readonly string[]) =>
@@ -137,6 +138,7 @@ export const FINDING_TEXT = table(
     moved: "时间经过更正，已计入另一天",
     notRechecked: "有一项更正未复核",
     uncertain: "您无权查看的记录可能改变其状态",
+    expired: "该上报记录已过保存期限，仅存认定结论",
     noOwner: "归属不明的机构",
     noClaimant: "未能确定的单位",
     line: (heading, bureau, sentences) => `${heading}，涉及${bureau}。${sentences.join("。")}。`,

@@ -27,6 +27,9 @@ export const REPORT_TEXT = table(
     basis: (records: number) => `It is based on ${counted(records, "record")}.`,
     complete: "The members signed that none is missing.",
     incomplete: "Only one node was asked, so records may be missing.",
+    expired: "Earlier reports are deleted",
+    expiredBefore: (time: string) =>
+      `Reports that the ledger accepted before ${time} are not counted, so a small number does not mean that little happened then.`,
     dependent: (count: number) => `Pairs of which one bureau submitted both sides: ${grouped(count)}.`,
     withheld: (count: number) =>
       `Other bureaus’ records that you may not read, or pruned ones, are left out: ${grouped(count)}.`,
@@ -78,6 +81,8 @@ export const REPORT_TEXT = table(
     basis: (records) => `共依据 ${grouped(records)} 条记录。`,
     complete: "成员已签名确认没有遗漏。",
     incomplete: "仅查询了单个节点，可能有遗漏。",
+    expired: "较早的上报记录已删除",
+    expiredBefore: (time) => `账本在 ${time} 之前接收的上报记录未计入，数字偏小不代表当时发生得少。`,
     dependent: (count) => `${grouped(count)} 对报告的双方由同一单位提交。`,
     withheld: (count) => `${grouped(count)} 条记录因无权查看或已到期清理，未作检查。`,
     cannotTell: (count) => `有 ${grouped(count)} 次交换的对方报告可能就在其中，因此不计为漏报。`,

@@ -9,9 +9,13 @@ export const REVIEW_TEXT = table(
     asOf: (time: string) => `Grants as of ${time}`,
     all: "All grants",
     amended: "Amended",
-    marks: { no_use_reported: "No use reported", expiring: "Expiring" },
+    marks: {
+      no_use_reported: "No use reported",
+      expiring: "Expiring",
+      unstated: "Purpose or items not stated",
+    },
     meanings: (unused: number, expiring: number) =>
-      `“No use reported” means that neither side reported a use in the ${unused} days before. “Expiring” means that it ends within ${expiring} days. Each side reports by itself, so their figures can differ. “Rows used” is today’s count, whatever date you choose. It restarts at a grant’s first quota.`,
+      `“No use reported” means that neither side reported a use in the ${unused} days before. “Expiring” means that it ends within ${expiring} days. “Purpose or items not stated” means that the grant limits them, and some accesses in those ${unused} days could not be checked against that limit. Each side reports by itself, so their figures can differ. “Rows used” is today’s count, whatever date you choose. It restarts at a grant’s first quota.`,
     days: "Days to search for uses",
     state: "State",
     states: {
@@ -38,6 +42,7 @@ export const REVIEW_TEXT = table(
     notCounted: "not known",
     lastUse: (days: number) => `Last reported use within ${counted(days, "day")}`,
     noUse: (days: number) => `none in ${counted(days, "day")}`,
+    unstated: { purpose: "Accesses without a purpose", items: "Accesses without items" },
     none: "No grant is in this list.",
     download: "Download this list as CSV",
   },
@@ -47,9 +52,9 @@ export const REVIEW_TEXT = table(
     asOf: (time) => `截至 ${time} 的授权`,
     all: "全部授权",
     amended: "条款已变更",
-    marks: { no_use_reported: "未报告使用", expiring: "即将到期" },
+    marks: { no_use_reported: "未报告使用", expiring: "即将到期", unstated: "未载明用途或数据项" },
     meanings: (unused, expiring) =>
-      `“未报告使用”指此前 ${unused} 天内双方均未报告使用。“即将到期”指将在 ${expiring} 天内终止。双方各自报告，数字可能不同。无论选择哪个日期，已用行数都是某一成员当前的计数，并在授权首次设置配额时重新开始。`,
+      `“未报告使用”指此前 ${unused} 天内双方均未报告使用。“即将到期”指将在 ${expiring} 天内终止。“未载明用途或数据项”指授权对其有限制，而这 ${unused} 天内有访问未作载明，无法核对。双方各自报告，数字可能不同。无论选择哪个日期，已用行数都是某一成员当前的计数，并在授权首次设置配额时重新开始。`,
     days: "查找使用记录的天数",
     state: "状态",
     states: {
@@ -75,6 +80,7 @@ export const REVIEW_TEXT = table(
     notCounted: "不详",
     lastUse: (days) => `${grouped(days)} 天内最近报告的使用`,
     noUse: (days) => `${grouped(days)} 天内无`,
+    unstated: { purpose: "未载明用途的访问", items: "未载明数据项的访问" },
     none: "此列表中没有授权。",
     download: "导出此列表 CSV",
   },

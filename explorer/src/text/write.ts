@@ -145,6 +145,10 @@ export const WRITE_TEXT = table(
       left_out: "Records {leaves} were answered or corrected since they were shown, and are left out.",
       own_party:
         "Your bureau is a party to these records, so its closing will decide nothing for them: {leaves}.",
+      without_finding:
+        "Records {leaves} have no finding of this type about the accused. The case decides none of their present findings. Check the accused and the type.",
+      accepted_openly:
+        "The acceptance is also recorded for records {leaves}, so that their other readers, such as the provider, learn of it. They see neither your reasons nor the case.",
       retracts: "This closing retracts the earlier upheld cases {leaves}.",
       corrected:
         "The other bureau has corrected records {leaves}. Your reply answers the corrected values: read them first.",
@@ -281,6 +285,10 @@ export const WRITE_TEXT = table(
       case_answered: "被调查单位已在记录 {leaves} 中作出答复，请先阅读再作结论。",
       left_out: "记录 {leaves} 在页面显示之后已被答复或更正，本次不予处理。",
       own_party: "本单位是记录 {leaves} 的当事方，结案意见对这些记录不具认定效力。",
+      without_finding:
+        "记录 {leaves} 中没有涉及被调查单位的此类问题，本案不会对其现有问题作出认定。请核对被调查单位和问题类型。",
+      accepted_openly:
+        "本次承认也将针对记录 {leaves} 写入，以便数据提供单位等可查看该记录的单位知悉。它们看不到您填写的理由和案件内容。",
       retracts: "本次结案将撤回此前认定成立的案件 {leaves}。",
       corrected: "对方单位已更正记录 {leaves}。本次答复针对更正后的内容，请先阅读。",
       uncovered: "对记录 {leaves} 的认定不包含被调查单位的部分更正，因为这些更正提交较晚或数量过多。",

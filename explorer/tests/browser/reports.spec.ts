@@ -67,7 +67,7 @@ test("the effectiveness page has the report's figures, in words", async ({ page,
   const measures = {
     both_reported: "Exchanges that both bureaus reported",
     served_established: "Misuse that went ahead: established",
-    served_claimed: "Uses with an undecided finding",
+    served_claimed: "Undecided findings about uses",
     refused_established: "Misuse that was refused: established",
     findings_answered: "Findings answered",
   };

@@ -9,6 +9,7 @@ import { zoneName } from "../../ui/time";
 import { useDirectory } from "../data/directory";
 import type { Reviewed } from "../generated/json";
 import { SIDES } from "../reports/report";
+import { UNSTATED } from "../review/review";
 import { optionalTime, SEPARATOR, timeCell } from "./file";
 import type { SheetColumn } from "./file";
 
@@ -44,5 +45,11 @@ export function useGrantColumns(days: number): SheetColumn<Reviewed>[] {
       [`${field(side)} / ${common.record}`, (grant) => grant[side].last_use?.leaf],
     ]),
     [csv.zone, () => zone],
+    ...SIDES.flatMap((side) =>
+      UNSTATED.map((value): SheetColumn<Reviewed> => [
+        `${field(side)} / ${text.unstated[value]}`,
+        (grant) => grant[side].unstated[value],
+      ]),
+    ),
   ];
 }

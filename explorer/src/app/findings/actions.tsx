@@ -40,7 +40,7 @@ export function FindingActions({ finding }: { finding: Finding }): JSX.Element |
   const { leaf, type, bureau, state, reply } = finding;
   // A reply about either side's report counts for both.
   const isUnanswered = finding.awaits_reply || (state === "open" && !isCounted(finding));
-  const canReply = bureau === responder && (isUnanswered || reply !== null);
+  const canReply = bureau === responder && !finding.expired && (isUnanswered || reply !== null);
   const canOpen = canOpenCase(finding, supervisor);
   if (!canReply && !canOpen) return null;
   const about = common.recordNumber(BigInt(leaf)) + common.separator + types[type];

@@ -9,7 +9,7 @@ import { Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import { Loaded } from "../loaded";
-import { BasisNotice, LagNotice, PeriodFact, WithheldNotice } from "../reports/basis";
+import { BasisNotice, ExpiredNotice, LagNotice, PeriodFact, WithheldNotice } from "../reports/basis";
 import { FindingList, LISTED } from "./list";
 import { readSelected, scopeOf } from "./read";
 import type { Listing, Scope } from "./read";
@@ -80,6 +80,7 @@ export function FindingsPage({ params }: { params: URLSearchParams }): JSX.Eleme
         {({ report, selection }) => (
           <>
             <LagNotice basis={report.basis} />
+            <ExpiredNotice basis={report.basis} />
             <Selected report={report} scope={scope} selection={selection} />
             <WithheldNotice basis={report.basis} />
             <BasisNotice basis={report.basis} />

@@ -20,6 +20,7 @@ import { CLEARING_REASONS, isAboutUse } from "./finding";
 import type { FindingTotals } from "./finding";
 import type { Scope } from "./read";
 import { countOf, selectionOf } from "./selection";
+import { useWordOf, WordOf } from "./word-of";
 import { useFindingWords } from "./words";
 
 const COUNTS = [
@@ -55,6 +56,7 @@ function Part({ title, otherName, rows, scope }: PartProps): JSX.Element {
         <div class="lines">
           <span>{topics[row.type]}</span>
           <Dates of={row} />
+          {isAboutUse(row) && <WordOf rows={[row]} />}
           {row.state_uncertain && <span class="muted">{text.uncertain}</span>}
         </div>
       ),
@@ -106,6 +108,7 @@ export function StatesCard({ totals, basis, scope }: TotalsProps): JSX.Element {
   const { topics } = useText(FINDING_TEXT);
   const words = useFindingWords();
   const gaps = useGaps();
+  const wordOf = useWordOf();
 
   const { states, pilot } = totals;
   const ofReports = states.filter((row) => !isAboutUse(row));
@@ -117,6 +120,7 @@ export function StatesCard({ totals, basis, scope }: TotalsProps): JSX.Element {
     [text.firstDay, ({ first_ms }) => localDate(first_ms)],
     [text.lastDay, ({ last_ms }) => localDate(last_ms)],
     ...COUNTS.map(([name]): SheetColumn<PairStates> => [text.counts[name], (row) => row[name]]),
+    [text.wordOf, (row) => wordOf([row])],
   ];
 
   return (

@@ -5,16 +5,17 @@ import type { JSX } from "preact";
 import { FINDINGS_TEXT } from "../../text/findings";
 import { Fill } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
-import type { PairStates } from "../generated/json";
+import type { Basis, PairStates } from "../generated/json";
 import { Count } from "./count";
 import { CLEARING_REASONS } from "./finding";
 import type { ClearingReason, FindingTotals } from "./finding";
 import type { Scope } from "./read";
 import { countOf, rowsOf, selectionHref } from "./selection";
 import type { Counted } from "./selection";
+import { WordOf } from "./word-of";
 
 interface Props {
-  totals: FindingTotals;
+  totals: FindingTotals & { basis: Basis };
   scope: Scope;
 }
 
@@ -22,10 +23,12 @@ interface UsesProps {
   title: string;
   rows: readonly PairStates[];
   whose: Counted;
+  /** Whether some of the period's reports are deleted. */
+  isPartial: boolean;
   scope: Scope;
 }
 
-function Uses({ title, rows, whose, scope }: UsesProps): JSX.Element {
+function Uses({ title, rows, whose, isPartial, scope }: UsesProps): JSX.Element {
   const text = useText(FINDINGS_TEXT);
   const uses: Counted = { type: "use", ...whose };
 
@@ -45,7 +48,7 @@ function Uses({ title, rows, whose, scope }: UsesProps): JSX.Element {
   const misuses: Counted = { states: ["established"], ...uses };
   const established = countOf(rows, misuses);
   const uncertain = rowsOf(rows, uses).reduce((sum, row) => sum + row.uncertain, 0);
-  const none = uncertain > 0 ? text.noneKnown : text.established(0);
+  const none = uncertain > 0 || isPartial ? text.noneKnown : text.established(0);
 
   return (
     <div role="group" aria-label={title}>
@@ -58,23 +61,25 @@ function Uses({ title, rows, whose, scope }: UsesProps): JSX.Element {
         {item("answered", { states: ["answered"] })}
         {CLEARING_REASONS.map((reason) => item(reason, { states: ["cleared"], reason }))}
       </ul>
+      <WordOf rows={rows} of={uses} />
       {uncertain > 0 && <p class="muted">{text.someUncertain(uncertain)}</p>}
     </div>
   );
 }
 
-export function Summary({ totals: { states, reader }, scope }: Props): JSX.Element {
+export function Summary({ totals: { states, reader, basis }, scope }: Props): JSX.Element {
   const text = useText(FINDINGS_TEXT);
   const us = reader.bureau;
+  const shared = { rows: states, isPartial: basis.expired_before_ms !== undefined, scope };
 
   return (
     <>
       <div class="questions">
-        {reader.reads_all && <Uses title={text.wholePilot} rows={states} whose={{}} scope={scope} />}
+        {reader.reads_all && <Uses title={text.wholePilot} whose={{}} {...shared} />}
         {us !== null && (
           <>
-            <Uses title={text.byUs} rows={states} whose={{ bureau: us }} scope={scope} />
-            <Uses title={text.ofOurData} rows={states} whose={{ data_of: us }} scope={scope} />
+            <Uses title={text.byUs} whose={{ bureau: us }} {...shared} />
+            <Uses title={text.ofOurData} whose={{ data_of: us }} {...shared} />
           </>
         )}
       </div>

@@ -82,7 +82,7 @@ export function useFindingWords(): Words {
       finding.duplicate_of !== null && text.countedWith(finding.duplicate_of),
       finding.moved && text.moved,
       finding.not_rechecked && text.notRechecked,
-      (finding.reply_withheld || finding.state_uncertain) && text.uncertain,
+      finding.expired ? text.expired : (finding.reply_withheld || finding.state_uncertain) && text.uncertain,
     ].filter((note) => note !== false);
 
   const line = (finding: Finding): string =>

@@ -7,14 +7,14 @@ import { SHELL_TEXT } from "../../text/shell";
 import { Card, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
-import { callLocal } from "../data/api";
+import { callLocal, ifDeleted } from "../data/api";
 import { useLedger } from "../data/ledger";
 import { readTotals } from "../findings/read";
 import { valueOf } from "../inbox/work";
 import { Conflicts } from "../ledger/members";
 import type { Endpoint } from "../ledger/members";
 import { Loaded } from "../loaded";
-import { BasisNotice, LagNotice } from "../reports/basis";
+import { BasisNotice, ExpiredNotice, LagNotice } from "../reports/basis";
 import { monthHref, MonthLinks, monthOf, monthScope, monthsLater } from "../reports/month";
 import { reconcile } from "../reports/report";
 import { PairBars, TrafficPlot, Volumes } from "../reports/traffic";
@@ -33,7 +33,7 @@ export function HomePage({ params }: { params: URLSearchParams }): JSX.Element {
   const scope = monthScope(month, stale);
   const yearBefore = { ...scope, since: monthsLater(month, -12).toJSON(), until: month.toJSON() };
   const load = useLoad((signal) =>
-    Promise.all([reconcile(scope, 0, signal), readTotals(yearBefore, signal)]),
+    Promise.all([reconcile(scope, 0, signal), readTotals(yearBefore, signal).catch(ifDeleted)]),
   );
   const [report] = valueOf(load) ?? [];
 
@@ -48,6 +48,7 @@ export function HomePage({ params }: { params: URLSearchParams }): JSX.Element {
       </div>
       {endpoints && <Conflicts endpoints={endpoints} />}
       {report && <LagNotice basis={report.basis} />}
+      {report && <ExpiredNotice basis={report.basis} />}
       <div class="columns home">
         {bureau !== null && <WaitingCard bureau={bureau} />}
         <Card
@@ -61,7 +62,7 @@ export function HomePage({ params }: { params: URLSearchParams }): JSX.Element {
                 <Standing
                   month={month}
                   ofMonth={{ totals, scope }}
-                  ofYearBefore={{ totals: earlier, scope: yearBefore }}
+                  ofYearBefore={earlier && { totals: earlier, scope: yearBefore }}
                 />
               </>
             )}

@@ -9,6 +9,7 @@ import type { FindingTotals } from "../findings/finding";
 import type { Scope } from "../findings/read";
 import { countOf, selectionHref } from "../findings/selection";
 import type { Counted } from "../findings/selection";
+import { WordOf } from "../findings/word-of";
 
 interface Period {
   readonly totals: FindingTotals;
@@ -29,14 +30,16 @@ interface Props {
   month: Date;
   ofMonth: Period;
   /** A misuse is established weeks after the use, so the month alone would nearly always look clean. */
-  ofYearBefore: Period;
+  ofYearBefore: Period | undefined;
 }
 
 function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau: number }): JSX.Element {
   const text = useText(HOME_TEXT);
   const established = usesIn(ofMonth, { bureau, states: ["established"] });
   const undecided = usesIn(ofMonth, { bureau, states: ["open", "answered"] });
-  const earlier = usesIn(ofYearBefore, { bureau, states: ["established"] });
+  const earlier = ofYearBefore
+    ? usesIn(ofYearBefore, { bureau, states: ["established"] })
+    : { count: 0, href: "" };
 
   const inMonth = text.established(established.count, text.month(month));
   const lines = [
@@ -55,6 +58,7 @@ function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau:
           <a href={undecided.href}>{text.undecided(undecided.count)}</a> {text.undecidedMeans}
         </p>
       )}
+      <WordOf rows={ofMonth.totals.states} of={{ type: "use", bureau, states: ["open", "answered"] }} />
     </Notice>
   );
 }
@@ -73,6 +77,9 @@ export function Standing(props: Props): JSX.Element {
           <a href={open.href}>{text.openOfAll(open.count)}</a>{" "}
           <a href={established.href}>{text.establishedOfAll(established.count)}</a>
         </p>
+      )}
+      {reads_all && (
+        <WordOf rows={props.ofMonth.totals.states} of={{ type: "use", states: ["open", "established"] }} />
       )}
     </>
   );

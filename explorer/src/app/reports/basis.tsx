@@ -10,7 +10,7 @@ import { AnyTime, Period } from "../../ui/inline";
 import { Fact } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
-import { duration } from "../../ui/time";
+import { duration, formatTime } from "../../ui/time";
 import { useIsLimited } from "../data/directory";
 import type { Scope } from "../findings/read";
 import type { Basis } from "../generated/json";
@@ -35,6 +35,7 @@ export function GapNotices({ basis, cannotTell }: Gaps): JSX.Element {
   return (
     <>
       <LagNotice basis={basis} />
+      <ExpiredNotice basis={basis} />
       <WithheldNotice basis={basis} cannotTell={cannotTell} />
     </>
   );
@@ -52,6 +53,21 @@ export function LagNotice({ basis: { store: lag } }: { basis: Basis }): JSX.Elem
       <p>
         {text.behind(lag.records_behind)} {own > 0 && <b>{text.recorded(own)}</b>} {text.reload}
       </p>
+    </Notice>
+  );
+}
+
+export function ExpiredNotice({
+  basis: { expired_before_ms: floorMs },
+}: {
+  basis: Basis;
+}): JSX.Element | null {
+  const text = useText(REPORT_TEXT);
+  if (floorMs === undefined) return null;
+
+  return (
+    <Notice tone="warning" title={text.expired}>
+      <p>{text.expiredBefore(formatTime(floorMs))}</p>
     </Notice>
   );
 }
@@ -84,10 +100,11 @@ export function BasisNotice({ basis, dependent = 0 }: { basis: Basis; dependent?
 export function useGaps(): (basis: Basis) => string[] {
   const [text, csv] = [useText(REPORT_TEXT), useText(CSV_TEXT)];
   const isLimited = useIsLimited();
-  return ({ complete, withheld, store }) =>
+  return ({ complete, withheld, store, expired_before_ms: floorMs }) =>
     [
       ...(complete ? [] : [text.incomplete]),
       ...(withheld > 0 && !isLimited ? [text.withheld(withheld)] : []),
+      ...(floorMs === undefined ? [] : [text.expiredBefore(formatTime(floorMs))]),
       ...(store?.current === false ? [text.behind(store.records_behind)] : []),
     ].map((why) => csv.incomplete + why);
 }

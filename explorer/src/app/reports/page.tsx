@@ -12,6 +12,7 @@ import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import { csvFile, sheetOf } from "../csv/file";
 import type { SheetColumn } from "../csv/file";
+import { ifDeleted } from "../data/api";
 import { useDirectory } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { Download } from "../download";
@@ -26,7 +27,7 @@ import { PunctualityCard } from "../inbox/punctuality";
 import { Loaded } from "../loaded";
 import { PrintButton } from "../print";
 import { PeriodForm } from "../search/inputs";
-import { BasisNotice, LagNotice, PeriodFact, useGaps, WithheldNotice } from "./basis";
+import { BasisNotice, ExpiredNotice, LagNotice, PeriodFact, useGaps, WithheldNotice } from "./basis";
 import { DataSetsCard } from "./data-sets";
 import { MonthLinks, monthOf, monthScope, monthsLater } from "./month";
 import { presentStatuses, reconcile } from "./report";
@@ -143,7 +144,7 @@ export function ReportPage({
   const month = isMonthly && monthOf(params);
   const scope = month ? monthScope(month, stale) : scopeOf(params);
   const load = useLoad(async (signal) => {
-    const before = month && reconcile(monthScope(monthsLater(month, -1), stale), 0, signal);
+    const before = month && reconcile(monthScope(monthsLater(month, -1), stale), 0, signal).catch(ifDeleted);
     return Promise.all([reconcile(scope, undefined, signal), before]);
   });
 
@@ -169,6 +170,7 @@ export function ReportPage({
               </Facts>
             )}
             <LagNotice basis={report.basis} />
+            <ExpiredNotice basis={report.basis} />
             <Printed report={report} scope={scope} before={before} />
             <PunctualityCard scope={scope} />
             <Details report={report} scope={scope} params={params} />

@@ -28,7 +28,8 @@ function volumes({ traffic }: Reconciliation): Record<"provided" | "received" | 
 export function Volumes({ report, before }: Props & { before?: Reconciliation | undefined }): JSX.Element {
   const text = useText(HOME_TEXT);
   const now = volumes(report);
-  const earlier = before && volumes(before);
+  // A month that is partly deleted is no measure for the next.
+  const earlier = before && before.basis.expired_before_ms === undefined ? volumes(before) : undefined;
 
   const own = report.reader.bureau === null ? [] : (["provided", "received", "within"] as const);
   const names = report.reader.reads_all ? ([...own, "all"] as const) : own;
@@ -48,9 +49,13 @@ export function TrafficPlot({ report, scope }: Props & { scope: Scope }): JSX.El
   const text = useText(HOME_TEXT);
   const byDay = new Map(report.traffic.overview.days.map(({ day, served }) => [day, served]));
 
-  // The period's own ends count too, so that a month shows all its days.
+  // The period's own ends count too, so that a month shows all its days from the floor on.
   const { sinceMs, untilMs = Date.now() + 1 } = readPeriod(new URLSearchParams(scope));
-  const ends = [localDate(sinceMs ?? untilMs - 1), localDate(untilMs - 1), ...byDay.keys()];
+  const firstMs = Math.max(
+    sinceMs ?? untilMs - 1,
+    Math.min(report.basis.expired_before_ms ?? 0, untilMs - 1),
+  );
+  const ends = [localDate(firstMs), localDate(untilMs - 1), ...byDay.keys()];
   const times = ends.map((day) => Date.parse(day)).filter(Number.isFinite);
   const lastMs = Math.max(...times);
   const count = Math.min((lastMs - Math.min(...times)) / DAY_MS + 1, PLOT_DAYS_MAX);

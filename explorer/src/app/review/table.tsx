@@ -4,6 +4,7 @@ import { COMMON_TEXT } from "../../text/common";
 import { RECORD_TEXT } from "../../text/record";
 import { REVIEW_TEXT } from "../../text/review";
 import { SCHEMA_TEXT } from "../../text/schema";
+import { grouped } from "../../text/table";
 import { Days, Fill, Joined, Named, Quoted } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
@@ -18,6 +19,7 @@ import { SIDES } from "../reports/report";
 import type { Side } from "../reports/report";
 import { targetHref } from "../route";
 import { itemName, readItems } from "../sharing/things";
+import { UNSTATED } from "./review";
 
 function Day({ ms }: { ms: number }): JSX.Element {
   return <span class="time">{localDate(ms)}</span>;
@@ -47,7 +49,8 @@ function useItems({ data_sets, items }: Reviewed["terms"]): readonly Item[] {
   return load.state === "ready" ? load.value : [];
 }
 
-function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { grant: Reviewed }): JSX.Element {
+function TermsInForce({ grant }: { grant: Reviewed }): JSX.Element {
+  const { grantor, grantee, terms, ends_at_ms } = grant;
   const [text, common, { field }] = [useText(REVIEW_TEXT), useText(COMMON_TEXT), useText(SCHEMA_TEXT)];
   const items = useItems(terms);
 
@@ -90,7 +93,32 @@ function TermsInForce({ grant: { grantor, grantee, terms, ends_at_ms } }: { gran
         {terms.onward_allowed && <Fact name={field("onward_allowed")}>{common.yes}</Fact>}
       </Facts>
       {terms.amended && <a href={targetHref("record", String(terms.leaf))}>{text.amendedBy(terms.leaf)}</a>}
+      <Unstated grant={grant} />
     </div>
+  );
+}
+
+/** Each side's count of the accesses that left out a value which the grant limits. */
+function Unstated({ grant }: { grant: Reviewed }): JSX.Element {
+  const text = useText(REVIEW_TEXT);
+  const { field } = useText(SCHEMA_TEXT);
+  const leftOut = UNSTATED.filter((value) => SIDES.some((side) => grant[side].unstated[value] > 0));
+
+  return (
+    <>
+      {leftOut.map((value) => (
+        <div key={value} role="group" aria-label={text.unstated[value]}>
+          <b>{text.unstated[value]}</b>
+          <Facts>
+            {SIDES.map((side) => (
+              <Fact key={side} name={field(side)}>
+                {grouped(grant[side].unstated[value])}
+              </Fact>
+            ))}
+          </Facts>
+        </div>
+      ))}
+    </>
   );
 }
 
