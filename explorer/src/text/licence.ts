@@ -37,7 +37,7 @@ export const LICENCE_TEXT = table(
     needsConsent: "Each use needs the holder’s consent",
     recent: (days: number) => `Licences that we issued or changed in the last ${days} days`,
     change: "What was recorded",
-    day: "Day",
+    day: "In effect from",
     noneRecent: "There are none.",
     tooMany: (count: number) =>
       `These are only the first ${grouped(count)}. Check a number to find any other.`,
@@ -72,7 +72,7 @@ export const LICENCE_TEXT = table(
     needsConsent: "每次使用均须经持有人同意",
     recent: (days) => `本单位最近 ${days} 天签发或变更的证照`,
     change: "登记事项",
-    day: "日期",
+    day: "生效日期",
     noneRecent: "没有此类证照。",
     tooMany: (count) => `以下仅为最早的 ${grouped(count)} 条。其他证照请按编号核验。`,
   },

@@ -18,6 +18,7 @@ import type { Endpoint } from "./members";
 
 const LATEST = 10n;
 
+/** It takes ten digits at most, so that no ID or telephone number gets into the address. */
 function GoToRecord(): JSX.Element {
   const text = useText(SHELL_TEXT);
   const [leaf, setLeaf] = useState("");
@@ -33,7 +34,7 @@ function GoToRecord(): JSX.Element {
         aria-label={text.goTo}
         placeholder={text.goTo}
         inputMode="numeric"
-        pattern="\s*[0-9０-９]{1,19}\s*"
+        pattern="\s*[0-9０-９]{1,10}\s*"
         required
         value={leaf}
         onInput={(event) => setLeaf(event.currentTarget.value)}

@@ -17,12 +17,14 @@ import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { localDate, startOfDay } from "../../ui/time";
 import { useLoad } from "../../ui/use-load";
+import { actOf, effectiveMs } from "../../verifier";
 import type { Leaf } from "../../verifier";
 import { ask } from "../data/answer";
 import { useDirectory } from "../data/directory";
 import { useLedger } from "../data/ledger";
 import { Loaded } from "../loaded";
-import { navigate, pageHref, targetHref } from "../route";
+import { pageHref, targetHref } from "../route";
+import { AddressForm } from "../search/address-form";
 import { printedNumber } from "./state";
 
 const DECISIONS = [Kind.LICENCE_ISSUED, Kind.LICENCE_CHANGED, Kind.LICENCE_SUSPENDED, Kind.LICENCE_REVOKED];
@@ -36,9 +38,9 @@ export function CheckForm({ number = "", issuer = "" }: { number?: string; issue
   const { parties } = useDirectory();
   const listId = useId();
 
-  const check = (form: HTMLFormElement): void => {
-    const typed = (name: string): string => (form.elements.namedItem(name) as HTMLInputElement).value.trim();
-    navigate(pageHref(`licence/${encodeURIComponent(typed("number"))}`, { issuer: typed("issuer") }));
+  const hrefOf = (data: FormData): string => {
+    const typed = (name: string): string => (data.get(name) as string).trim();
+    return pageHref(`licence/${encodeURIComponent(typed("number"))}`, { issuer: typed("issuer") });
   };
 
   // A title that several parties have names none of them.
@@ -46,13 +48,7 @@ export function CheckForm({ number = "", issuer = "" }: { number?: string; issue
   for (const { title } of parties) counts.set(title, (counts.get(title) ?? 0) + 1);
 
   return (
-    <form
-      class="card screen-only"
-      onSubmit={(event) => {
-        event.preventDefault();
-        check(event.currentTarget);
-      }}
-    >
+    <AddressForm class="card screen-only" hrefOf={hrefOf}>
       <div class="fields">
         <label class="field">
           <span class="field-name">{text.number}</span>
@@ -89,7 +85,7 @@ export function CheckForm({ number = "", issuer = "" }: { number?: string; issue
           ),
         )}
       </datalist>
-    </form>
+    </AddressForm>
   );
 }
 
@@ -106,6 +102,21 @@ function decisionsIn(leaves: readonly Leaf[]): Decision[] {
       ? { leaf, licence: body.licence, issuer: body.issuer }
       : [];
   });
+}
+
+/** When a decision takes effect, which is never before it is recorded. */
+function startMs(leaf: Leaf): bigint {
+  const body = leaf.record?.body;
+  let statedMs = effectiveMs(leaf);
+
+  if (body?.case === "licenceIssued") statedMs = body.value.valid?.fromMs;
+  if (body?.case === "licenceSuspended") {
+    const { period } = body.value;
+    statedMs = actOf(leaf) === "resumed" ? period?.toMs : period?.fromMs;
+  }
+
+  const { acceptedAtMs } = leaf.stub;
+  return statedMs !== undefined && statedMs > acceptedAtMs ? statedMs : acceptedAtMs;
 }
 
 function RecentCard({ bureau }: { bureau: number }): JSX.Element {
@@ -132,7 +143,7 @@ function RecentCard({ bureau }: { bureau: number }): JSX.Element {
     { name: text.change, cell: ({ leaf }) => <KindOrAct leaf={leaf} /> },
     {
       name: text.day,
-      cell: ({ leaf }) => <span class="time">{localDate(Number(leaf.stub.acceptedAtMs))}</span>,
+      cell: ({ leaf }) => <span class="time">{localDate(Number(startMs(leaf)))}</span>,
     },
   ];
 

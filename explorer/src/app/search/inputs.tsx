@@ -9,7 +9,8 @@ import { SEARCH_TEXT } from "../../text/search";
 import { Icon } from "../../ui/icon";
 import { useText } from "../../ui/preferences";
 import { localTime, zoneAt } from "../../ui/time";
-import { navigate, pageHref } from "../route";
+import { pageHref } from "../route";
+import { AddressForm } from "./address-form";
 import { parseTime } from "./values";
 import type { FieldName, Form } from "./values";
 
@@ -24,25 +25,19 @@ interface FormProps {
 
 /** Opens `page` with the values that are filled in. Times become UTC, so a link means the same everywhere. */
 export function RouteForm({ page, fixed, children }: FormProps): JSX.Element {
-  const submit = (form: HTMLFormElement): void => {
+  const hrefOf = (data: FormData): string => {
     const params = new URLSearchParams(fixed);
-    new FormData(form).forEach((entry, name) => {
+    data.forEach((entry, name) => {
       const value = typeof entry === "string" ? entry : "";
       if (spellText(value))
         params.append(name, TIMES.some((time) => time === name) ? new Date(value).toJSON() : value);
     });
-    navigate(pageHref(page, params));
+    return pageHref(page, params);
   };
   return (
-    <form
-      class="card"
-      onSubmit={(event) => {
-        event.preventDefault();
-        submit(event.currentTarget);
-      }}
-    >
+    <AddressForm class="card" hrefOf={hrefOf}>
       {children}
-    </form>
+    </AddressForm>
   );
 }
 
