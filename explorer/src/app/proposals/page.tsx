@@ -18,6 +18,7 @@ import { callLocal } from "../data/api";
 import { FETCHED_RECEIPT_STEPS, useLedger } from "../data/ledger";
 import type { Proposal, Proposals } from "../generated/json";
 import { Loaded } from "../loaded";
+import { ProposedChange } from "./change";
 
 const PAGE_PROPOSALS = 10;
 const FLOOR_DOCUMENT = /^muniment\/v1\/retention\nbefore (\d+)\n$/;
@@ -80,6 +81,7 @@ function ProposalCard({ of, needed }: { of: Proposal; needed: number }): JSX.Ele
               <Sentence leaf={leaf} />
             </p>
             <FloorWarning leaf={leaf} />
+            {of.adopted_leaf === null && <ProposedChange leaf={leaf} />}
             <details>
               <summary>{details}</summary>
               <RecordFields leaf={leaf} />
