@@ -42,7 +42,9 @@ export const HOME_TEXT = table(
       `${counted(count, "misuse")} by us established for the previous 12 months`,
     undecided: (count: number) =>
       `${grouped(count)} of the month’s uses ${count === 1 ? "is" : "are"} in question.`,
-    undecidedMeans: "They are undecided.",
+    refusedUndecided: (count: number) =>
+      `${grouped(count)} of the month’s refused requests ${count === 1 ? "is" : "are"} in question.`,
+    undecidedMeans: (count: number): string => (count === 1 ? "It is undecided." : "They are undecided."),
     openOfAll: (count: number) => `All bureaus in this month: ${counted(count, "open finding")},`,
     establishedOfAll: (count: number) => `${counted(count, "misuse")} established`,
     perDay: "Our exchanges per day",
@@ -89,7 +91,8 @@ export const HOME_TEXT = table(
         : `${month}本单位有 ${grouped(count)} 次已认定的违规使用`,
     establishedBefore: (count) => `此前 12 个月本单位有 ${grouped(count)} 次已认定的违规使用`,
     undecided: (count) => `当月另有 ${grouped(count)} 次使用存在疑问。`,
-    undecidedMeans: "尚未认定为违规。",
+    refusedUndecided: (count) => `当月另有 ${grouped(count)} 次被拒绝的请求存在疑问。`,
+    undecidedMeans: () => "尚未认定为违规。",
     openOfAll: (count) => `当月所有单位：${grouped(count)} 个问题待处理，`,
     establishedOfAll: (count) => `${grouped(count)} 次违规使用已认定`,
     perDay: "本单位每日交换次数",

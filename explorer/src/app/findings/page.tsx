@@ -38,7 +38,9 @@ function Selected({ report, scope, selection }: Props): JSX.Element {
   return (
     <>
       <Facts>
-        {type && <Fact name={text.finding}>{type === "use" ? text.uses : topics[type]}</Fact>}
+        {type && (
+          <Fact name={text.finding}>{{ ...topics, use: text.uses, served: text.servedUses }[type]}</Fact>
+        )}
         {claimant !== undefined && (
           <Fact name={type === "withdrawn" ? text.provider : text.claimant}>{words.claimant(claimant)}</Fact>
         )}

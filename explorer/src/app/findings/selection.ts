@@ -13,7 +13,8 @@ import type { Scope } from "./read";
 export interface Counted {
   readonly states?: readonly State[] | undefined;
   readonly reason?: ClearingReason | undefined;
-  readonly type?: FindingType | "use" | undefined;
+  /** `served` is `use` without the refused requests. */
+  readonly type?: FindingType | "use" | "served" | undefined;
   readonly bureau?: number | null | undefined;
   readonly claimant?: number | null | undefined;
   readonly data_of?: number | null | undefined;
@@ -46,7 +47,7 @@ export function readSelection(params: URLSearchParams): Selection {
   return {
     states: choices("state", STATES),
     reason: choices("reason", CLEARING_REASONS)[0],
-    type: choices("type", [...FINDING_TYPES, "use"] as const)[0],
+    type: choices("type", [...FINDING_TYPES, "use", "served"] as const)[0],
     bureau: bureau("bureau"),
     claimant: bureau("claimant"),
     data_of: bureau("data_of"),
@@ -56,6 +57,7 @@ export function readSelection(params: URLSearchParams): Selection {
 }
 
 function typesOf({ type }: Counted): readonly FindingType[] | undefined {
+  if (type === "served") return USE_TYPES.filter((each) => each !== "attempt");
   return type === "use" ? USE_TYPES : type && [type];
 }
 

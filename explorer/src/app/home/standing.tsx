@@ -36,10 +36,11 @@ interface Props {
 function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau: number }): JSX.Element {
   const text = useText(HOME_TEXT);
   const established = usesIn(ofMonth, { bureau, states: ["established"] });
-  const undecided = usesIn(ofMonth, { bureau, states: ["open", "answered"] });
   const earlier = ofYearBefore
     ? usesIn(ofYearBefore, { bureau, states: ["established"] })
     : { count: 0, href: "" };
+  const undecided = usesIn(ofMonth, { bureau, type: "served", states: ["open", "answered"] });
+  const refused = usesIn(ofMonth, { bureau, type: "attempt", states: ["open", "answered"] });
 
   const inMonth = text.established(established.count, text.month(month));
   const lines = [
@@ -49,13 +50,16 @@ function OwnStanding({ bureau, month, ofMonth, ofYearBefore }: Props & { bureau:
   ];
   const [headline, second] = lines.filter((line) => line !== false);
 
+  const hasUndecided = undecided.count + refused.count > 0;
   const isClean = established.count + earlier.count === 0;
   return (
-    <Notice tone={isClean ? (undecided.count > 0 ? "plain" : "good") : "bad"} title={headline} isState>
+    <Notice tone={isClean ? (hasUndecided ? "plain" : "good") : "bad"} title={headline} isState>
       {second && <p>{second}</p>}
-      {undecided.count > 0 && (
+      {hasUndecided && (
         <p>
-          <a href={undecided.href}>{text.undecided(undecided.count)}</a> {text.undecidedMeans}
+          {undecided.count > 0 && [<a href={undecided.href}>{text.undecided(undecided.count)}</a>, " "]}
+          {refused.count > 0 && [<a href={refused.href}>{text.refusedUndecided(refused.count)}</a>, " "]}
+          {text.undecidedMeans(undecided.count + refused.count)}
         </p>
       )}
       <WordOf rows={ofMonth.totals.states} of={{ type: "use", bureau, states: ["open", "answered"] }} />
