@@ -6,7 +6,7 @@ use muniment_client::{Client, Prepared};
 use muniment_core::follow_up::CaseGround;
 use muniment_core::v1::Visibility;
 use muniment_core::{LeafIndex, RulesVersion, UnixMillis, v1};
-use muniment_findings::{Case, CaseState, Evaluator, FindingType, Opening};
+use muniment_findings::{Case, CaseState, Evaluator, FindingType, Opening, Ruling};
 use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console, now};
 use muniment_reader::words::time;
@@ -142,7 +142,19 @@ pub(crate) async fn run(
             let (record, uncovered) = evaluator
                 .closing(LeafIndex(case), (outcome, text.clone()), corrections_until.map(LeafIndex))
                 .await?;
+            let unestablished = match outcome {
+                v1::Result::Upheld => {
+                    Box::pin(evaluator.left_unestablished(LeafIndex(case), Ruling::Upheld)).await?
+                }
+                _ => Vec::new(),
+            };
+
             write(client, read_point, &follow_up::prepare(client, record, "--text", &text)?, output).await?;
+            for leaf in unestablished {
+                console::note(format_args!(
+                    "this establishes nothing in leaf {leaf}, which can have no such finding"
+                ))?;
+            }
             note_void(&evaluator.case(LeafIndex(case))?.effect.void_for)?;
             for leaf in uncovered {
                 console::note(format_args!(

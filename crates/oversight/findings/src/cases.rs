@@ -93,6 +93,14 @@ impl Evaluator<'_> {
             .ok_or_else(|| Refusal::new(RefusalCode::NoCase, &[leaf], what()))
     }
 
+    /// Fails unless a case can still be answered and closed.
+    pub fn ensure_case_is_open(&self, leaf: LeafIndex) -> Result<(), Refusal> {
+        let Some(closing) = self.case(leaf)?.closing_in_words() else { return Ok(()) };
+
+        let what = format!("case {leaf} is closed already, {closing}. Only a new case can decide it again");
+        Err(Refusal::new(RefusalCode::Closed, &[leaf], what))
+    }
+
     /// The upheld cases that a case's closing would replace for some record. Call [`Self::closing`] first.
     pub fn reviewed_by(&self, leaf: LeafIndex) -> impl Iterator<Item = LeafIndex> {
         let review = self.case(leaf).ok();
@@ -165,6 +173,25 @@ impl Evaluator<'_> {
         ground: &CaseGround,
         leaves: &BTreeSet<LeafIndex>,
     ) -> Result<Opening, RequestError> {
+        let records = self.records_for_case(ground, leaves).await?;
+
+        let accused = ground.bureau.0;
+        let caller = self.source.caller().map_or(0, |caller| caller.0);
+        let own = records.iter().filter(|found| self.context.is_own_dispute(caller, accused, found));
+        let void_for = own.map(|found| found.leaf).collect();
+
+        let without_finding = Box::pin(self.without_finding(ground, &records)).await?;
+
+        let body = Some(ground.about(records.iter().map(|found| found.leaf.0).collect()));
+        Ok(Opening { record: Record { body, ..Record::default() }, void_for, without_finding })
+    }
+
+    /// Reads the records of a new case, and fails as [`Self::opening`] does.
+    pub async fn records_for_case(
+        &mut self,
+        ground: &CaseGround,
+        leaves: &BTreeSet<LeafIndex>,
+    ) -> Result<Vec<LedgerRecord>, RequestError> {
         if leaves.len() > REPEATED_MAX {
             let what = format!("a case has at most {REPEATED_MAX} records: open several");
             return Err(Refusal::new(RefusalCode::TooManyRecords, &[], what).into());
@@ -194,15 +221,7 @@ impl Evaluator<'_> {
             );
             return Err(Refusal::new(RefusalCode::NotConcerned, &[leaf], what).into());
         }
-
-        let caller = self.source.caller().map_or(0, |caller| caller.0);
-        let own = records.iter().filter(|found| self.context.is_own_dispute(caller, accused, found));
-        let void_for = own.map(|found| found.leaf).collect();
-
-        let without_finding = Box::pin(self.without_finding(ground, &records)).await?;
-
-        let body = Some(ground.about(records.iter().map(|found| found.leaf.0).collect()));
-        Ok(Opening { record: Record { body, ..Record::default() }, void_for, without_finding })
+        Ok(records)
     }
 
     /// The readable records that have no finding of a case's type about its accused.
@@ -238,11 +257,8 @@ impl Evaluator<'_> {
         let about = self.case(leaf)?.about.clone();
         Box::pin(self.judged_cases(|case| case.leaf == leaf || !case.about.is_disjoint(&about))).await?;
 
+        self.ensure_case_is_open(leaf)?;
         let case = self.case(leaf)?;
-        if let Some(closing) = case.closing_in_words() {
-            let what = format!("case {leaf} is closed already, {closing}. To decide again, open a new one");
-            return Err(Refusal::new(RefusalCode::Closed, &[leaf], what).into());
-        }
 
         let (references, uncovered) = match case.accused().filter(|_| outcome == v1::Result::Upheld) {
             Some(accused) => {

@@ -71,6 +71,8 @@ pub enum RefusalCode {
     NotConcerned,
     /// The case is closed already.
     Closed,
+    /// A supervisor has decided the finding, so no reply changes it.
+    Settled,
     /// The keys of citizens' tags are missing or outdated.
     NoSubjectKeys,
 }

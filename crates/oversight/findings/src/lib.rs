@@ -70,6 +70,7 @@ mod known;
 pub mod licences;
 mod local_days;
 pub mod packing;
+mod prospect;
 pub mod read;
 mod recount;
 mod replying;

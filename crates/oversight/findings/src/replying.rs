@@ -56,7 +56,7 @@ impl Replying {
     /// The replies to some cases, and to the findings in some records. The evaluator must cover all time.
     ///
     /// # Errors
-    /// If one of them does not concern the bureau, or a call fails.
+    /// If one of them does not concern the bureau or is decided, or a call fails.
     pub async fn to_leaves(
         &self,
         evaluator: &mut Evaluator<'_>,
@@ -87,6 +87,7 @@ impl Replying {
         }
 
         for (leaf, found) in &mut types {
+            drop_settled(*leaf, found)?;
             if found.len() > 1 && selection.types.is_empty() {
                 found.remove(&FindingType::Form);
             }
@@ -182,15 +183,7 @@ impl Replying {
         selection: &Selection,
     ) -> Result<Vec<Draft>, RequestError> {
         let case = evaluator.case(leaf)?.clone();
-        let Some(kind) =
-            case.ground.as_ref().filter(|ground| ground.bureau == self.bureau).map(|ground| ground.kind)
-        else {
-            let name = evaluator.bureaus.label(self.bureau.0);
-            let what = format!(
-                "case {leaf} is not against {name}, and only the accused can reply: see `muniment case list`"
-            );
-            return Err(Refusal::new(RefusalCode::NotAccused, &[leaf], what).into());
-        };
+        let kind = evaluator.answerable_case(self.bureau, leaf)?;
 
         let selects_other_type = selection.types.iter().any(|selected| *selected != kind);
         if selects_other_type || selection.claimant.is_some() {
@@ -439,6 +432,25 @@ impl Replying {
     }
 }
 
+/// Leaves out those of a record's findings that no reply changes, and fails if it has no others.
+fn drop_settled(leaf: LeafIndex, found: &mut BTreeMap<FindingType, Finding>) -> Result<(), Refusal> {
+    let settled = Vec::from_iter(found.extract_if(.., |_, finding| !finding.takes_reply()));
+    let Some((kind, finding)) = settled.first() else { return Ok(()) };
+
+    // A flaw of form is answered only if it is named or stands alone.
+    if found.keys().any(|kind| *kind != FindingType::Form) {
+        return Ok(());
+    }
+
+    let what = format!(
+        "a supervisor has decided {} in leaf {leaf}, so it stays {} whatever you reply: ask the supervisor to open \
+         a new case",
+        kind.label(),
+        finding.state().name()
+    );
+    Err(Refusal::new(RefusalCode::Settled, &[leaf], what))
+}
+
 fn group_of(finding: &Finding) -> Group {
     (finding.kind(), finding.submitter, finding.claimant)
 }
@@ -486,6 +498,43 @@ pub(crate) fn check_seen(
 }
 
 impl Evaluator<'_> {
+    /// The findings in some records to which a bureau can reply, each by its record and its type.
+    pub async fn answerable_findings(
+        &mut self,
+        bureau: BureauNumber,
+        leaves: BTreeSet<LeafIndex>,
+    ) -> Result<BTreeSet<(LeafIndex, FindingType)>> {
+        let mut records = self.get_all(leaves).await?;
+        records.retain(|found| !found.is_deleted());
+
+        let selection = Selection { bureau: Some(bureau), ..Selection::default() };
+        let findings = Findings::of_records(self, &records, &selection).await?.into_iter();
+
+        let answerable = findings.map(|entry| entry.finding).filter(Finding::takes_reply);
+        Ok(answerable.map(|finding| (LeafIndex(finding.leaf), finding.kind())).collect())
+    }
+
+    /// The type of finding that a case is about, if a bureau can reply to that case.
+    ///
+    /// # Errors
+    /// If the case is unknown, closed, or not against that bureau.
+    pub fn answerable_case(&self, bureau: BureauNumber, leaf: LeafIndex) -> Result<FindingType, Refusal> {
+        let case = self.case(leaf)?;
+
+        // A reply would disclose a confidential case, which an auditor can read even if it is the accused.
+        let ground = case.ground.as_ref().filter(|ground| ground.bureau == bureau && !case.is_confidential);
+        let Some(ground) = ground else {
+            let name = self.bureaus.label(bureau.0);
+            let what = format!(
+                "case {leaf} is not against {name}, and only the accused can reply: see `muniment case list`"
+            );
+            return Err(Refusal::new(RefusalCode::NotAccused, &[leaf], what));
+        };
+
+        self.ensure_case_is_open(leaf)?;
+        Ok(ground.kind)
+    }
+
     /// Another bureau's record with its last correction, if it has one.
     pub(crate) fn corrected_by_other(&self, found: &LedgerRecord) -> Option<(LeafIndex, LeafIndex)> {
         let last = self.context.open_corrections(found).pop()?;

@@ -8,7 +8,7 @@ use muniment_client::Client;
 use muniment_core::follow_up::Answer;
 use muniment_core::v1::record::Body;
 use muniment_core::{LeafIndex, RulesVersion};
-use muniment_findings::{Draft, Replying};
+use muniment_findings::{Draft, Replying, Ruling};
 use muniment_findings_cache::Need;
 use muniment_io::{UsageError, console};
 use muniment_reader::{ReadPoint, require_rules};
@@ -98,6 +98,13 @@ pub(super) async fn run(
     } else {
         Box::pin(replying.to_leaves(&mut evaluator, &leaves, &selection)).await?
     };
+
+    let mut unestablished = Vec::new();
+    for leaf in &leaves {
+        if answer == Answer::Accept && evaluator.case(*leaf).is_ok() {
+            unestablished.extend(Box::pin(evaluator.left_unestablished(*leaf, Ruling::Accepted)).await?);
+        }
+    }
     source.finish();
 
     let records = drafts
@@ -134,6 +141,11 @@ pub(super) async fn run(
 
     for leaf in drafts.iter().flat_map(|draft| &draft.still_accepted) {
         console::note(format_args!("your acceptance of leaf {leaf} stands: add --retract to take it back"))?;
+    }
+    for leaf in unestablished {
+        console::note(format_args!(
+            "this establishes nothing in leaf {leaf}: it has no such finding, or a dismissal stands"
+        ))?;
     }
     if drafts.is_empty() {
         console::note("no unanswered finding is selected, so nothing was written")?;

@@ -3,14 +3,23 @@
 //! A decision is about the record as the decider saw it, and stands until a person changes it. So it never depends
 //! on a later correction, or on the other half of the exchange.
 
+use muniment_client::LedgerRecord;
 use muniment_core::follow_up::FindingType;
 use muniment_reader::corrections::Correction;
 use muniment_reader::statement::{CONSUMER, PROVIDER, Statement};
 
+use super::Context;
 use super::judge::Judge;
 use crate::finding::{Decided, Finding, Ruling, State, Values};
 use crate::follow_up::{DecidedBy, Decision};
 use crate::view::View;
+
+impl Context {
+    /// Whether a record would have a finding for a decision to be about.
+    pub(crate) fn has_subject_for(&self, found: &LedgerRecord, decision: &Decision) -> bool {
+        Judge::new(self, found).is_some_and(|judge| judge.subject(decision).is_some())
+    }
+}
 
 impl Judge<'_> {
     pub(super) fn add_decisions(&self, view: &mut View) {

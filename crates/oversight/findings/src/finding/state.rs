@@ -125,6 +125,11 @@ impl Finding {
         matches!(self.reason(), Some(Reason::Upheld | Reason::Dismissed))
     }
 
+    /// Whether the concerned bureau can reply to it. After a closing, only another bureau's new claim asks for that.
+    pub(crate) fn takes_reply(&self) -> bool {
+        !self.is_settled_by_closing() || self.awaits_reply()
+    }
+
     /// Whether the records still show it as they stand today, whatever people have said.
     pub(crate) const fn is_in_the_records(&self) -> bool {
         !self.is_corrected && !self.is_covered_afterwards()
