@@ -53,6 +53,12 @@ const en = {
     "Choose the bureau that is a party to all of the records.",
   ],
   closed: ["The case is already closed", "Reload the page to see its outcome."],
+  settled: [
+    "A supervisor has decided this finding",
+    "No reply changes it. Ask the supervisor to open a new case.",
+  ],
+  own_case: ["Your bureau cannot decide a case against itself", "Choose another bureau."],
+  case_pending: ["Your bureau has a pending case about the same", "Close that case first."],
   not_supervisor: [
     "Your bureau may not do this",
     "Only a supervisor opens a case, and only the one that opened it closes it.",
@@ -86,7 +92,7 @@ const en = {
   long_title: ["The title is too long", "Shorten it to 256 letters, or 85 Chinese characters."],
   invalid_items: [
     "An item is empty, too long or given twice",
-    "Give each once, with at most 64 letters or 21 Chinese characters before “=”.",
+    "Give each once, on a line of its own, with at most 64 letters or 21 Chinese characters before “=”.",
   ],
   no_data_set: ["The catalogue has no such data set", "Choose one in the catalogue."],
   withdrawn: ["The data set was withdrawn", "That is final. Reload the page."],
@@ -95,7 +101,7 @@ const en = {
   no_items: ["No item is chosen", "Tick at least one, or choose “All items”."],
   no_item: ["The entry does not list one of the items", "Untick it, or have the entry updated."],
   no_purpose: ["The purpose is missing", "Say what the data is for."],
-  long_purpose: ["A purpose is too long", "Shorten each line to 64 letters, or 21 Chinese characters."],
+  long_purpose: ["A purpose is too long", "Shorten each to 64 letters, or 21 Chinese characters."],
   long_basis: ["The legal basis is too long", "Shorten it to 256 letters, or 85 Chinese characters."],
   invalid_day: ["A day is not valid", "Give a day from 1970 on, with four digits for the year."],
   wrong_period: [
@@ -104,6 +110,7 @@ const en = {
   ],
   invalid_quota: ["The quota is no number above 0", "Type digits only, or leave it empty for no limit."],
   no_grantee: ["The grantee is missing", "Choose a bureau or a department."],
+  no_party_name: ["The full name is missing", "Type it with the beginning that is shown below the field."],
   no_party: ["No bureau or department has this name", "Choose one from the list."],
   ambiguous_party: ["Several departments have this name", "Choose one from the list."],
   own_data: ["The grantee provides this data itself", "Choose another grantee."],
@@ -119,6 +126,10 @@ const en = {
     "A later amendment is recorded already",
     "None can apply before it. To cover earlier uses, give another grant; to limit it sooner, revoke it.",
   ],
+  after_end: [
+    "The grant ends before this would apply",
+    "Choose an earlier day for the amendment, or a later last day.",
+  ],
   resumes_later: [
     "The grant is scheduled to resume",
     "That cannot be changed. To stop it sooner, revoke it.",
@@ -127,6 +138,10 @@ const en = {
   invalid_number: [
     "No licence can have this number",
     "Type it as on the document. A person’s ID number is no licence number.",
+  ],
+  personal_search: [
+    "This looks like a person’s ID or telephone number",
+    "It was not searched for, and no member has seen it. For who used a person’s data, use “A person’s request”.",
   ],
   invalid_person: [
     "The number is incomplete or mistyped",
@@ -185,6 +200,9 @@ export const REFUSAL_TEXT = table<Record<RefusalCode, Explained>>(en, {
   too_many_records: ["记录过多", "一个案件最多涉及 64 条记录，一个证据包最多包含 10,000 条。"],
   not_concerned: ["有记录与该单位无关", "请选择作为全部记录当事方的单位。"],
   closed: ["该案件已结案", "请刷新页面查看结论。"],
+  settled: ["监督单位已对此问题作出认定", "答复不会改变该结论。可请监督单位重新立案。"],
+  own_case: ["本单位不能对自己立案", "请选择其他单位。"],
+  case_pending: ["本单位已有同一事项的案件尚未结案", "请先办结该案件。"],
   not_supervisor: ["本单位无权进行此项操作", "只有监督单位可以立案，且只有立案单位可以结案。"],
   past_deadline: ["答复期限已过", "请选择更晚的日期。"],
   changed: [
@@ -204,7 +222,10 @@ export const REFUSAL_TEXT = table<Record<RefusalCode, Explained>>(en, {
   code_taken: ["目录中已有此代码", "请先在目录中查找。可更新该条目，或改用其他代码。"],
   no_title: ["尚未填写名称", "请填写数据集名称。"],
   long_title: ["名称过长", "请缩减至 85 个汉字（或 256 个字母）以内。"],
-  invalid_items: ["有数据项为空、过长或重复", "每项只写一次，“=”之前最多 21 个汉字（或 64 个字母）。"],
+  invalid_items: [
+    "有数据项为空、过长或重复",
+    "每行一项，每项只写一次，“=”之前最多 21 个汉字（或 64 个字母）。",
+  ],
   no_data_set: ["目录中没有此数据集", "请在目录中选择。"],
   withdrawn: ["该数据集已撤销", "撤销不可恢复。请刷新页面。"],
   not_shared: ["该数据集不予共享", "须先由提供方更新条目。"],
@@ -212,12 +233,13 @@ export const REFUSAL_TEXT = table<Record<RefusalCode, Explained>>(en, {
   no_items: ["尚未选择数据项", "请至少勾选一项，或选择“全部数据项”。"],
   no_item: ["条目中没有所选的某个数据项", "请取消勾选，或先更新条目。"],
   no_purpose: ["尚未填写用途", "请说明数据的用途。"],
-  long_purpose: ["用途过长", "每行请缩减至 21 个汉字（或 64 个字母）以内。"],
+  long_purpose: ["用途过长", "每项请缩减至 21 个汉字（或 64 个字母）以内。"],
   long_basis: ["法律依据过长", "请缩减至 85 个汉字（或 256 个字母）以内。"],
   invalid_day: ["日期无效", "请填写 1970 年以后的日期，年份为四位数。"],
   wrong_period: ["截止日早于起始日", "请核对起止日期。起始日留空表示即刻起。"],
   invalid_quota: ["配额须为大于 0 的整数", "请只输入数字；如不限配额，请留空。"],
   no_grantee: ["尚未选择被授权方", "请选择单位或部门。"],
+  no_party_name: ["尚未填写完整名称", "请按输入框下方提示的开头填写。"],
   no_party: ["没有此名称的单位或部门", "请从列表中选择。"],
   ambiguous_party: ["有多个部门使用此名称", "请从列表中选择。"],
   own_data: ["被授权方即为该数据的提供方", "请选择其他被授权方。"],
@@ -230,9 +252,14 @@ export const REFUSAL_TEXT = table<Record<RefusalCode, Explained>>(en, {
     "已有生效时间更晚的变更",
     "新的变更不能早于该变更。如需涵盖既往使用，请另行授权；如需提前限制，请撤销授权。",
   ],
+  after_end: ["该授权在本次变更生效前即已终止", "请提前变更生效日，或延后截止日。"],
   resumes_later: ["该授权已预定恢复时间", "该时间无法更改。如需终止，请撤销授权。"],
   no_certificate: ["尚未选择销毁证明", "请选择文件。"],
   invalid_number: ["此编号不是有效的证照编号", "请按原件输入。身份证号码不是证照编号。"],
+  personal_search: [
+    "所填内容疑似身份证号码或电话号码",
+    "未执行查询，也未发送给任何成员。如需查询个人数据的使用情况，请使用“个人查询”。",
+  ],
   invalid_person: ["号码不完整或有误", "身份证号码共 18 位，末位为校验码。请对照证件核对。"],
   no_subject_keys: ["工作台缺少此查询所需的密钥", "请告知管理员。"],
   no_key: ["工作台缺少本年度的密钥", "请告知管理员。"],

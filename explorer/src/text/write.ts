@@ -27,6 +27,7 @@ export const ACTION_TEXT = table(
     suspend: "Suspend",
     resume: "Resume",
     revoke: "Revoke",
+    notLoaded: "The actions could not be loaded. Try again",
   },
   {
     about: (action, subject) => `${action}：${subject}`,
@@ -52,6 +53,7 @@ export const ACTION_TEXT = table(
     suspend: "暂停",
     resume: "恢复",
     revoke: "撤销",
+    notLoaded: "未能加载可用的操作，点击重试",
   },
 );
 
@@ -149,6 +151,8 @@ export const WRITE_TEXT = table(
         "Records {leaves} have no finding of this type about the accused. The case decides none of their present findings. Check the accused and the type.",
       accepted_openly:
         "The acceptance is also recorded for records {leaves}, so that their other readers, such as the provider, learn of it. They see neither your reasons nor the case.",
+      not_established:
+        "This establishes nothing in records {leaves}. They can have no such finding about the accused, or a dismissal stands until a later case is closed.",
       retracts: "This closing retracts the earlier upheld cases {leaves}.",
       corrected:
         "The other bureau has corrected records {leaves}. Your reply answers the corrected values: read them first.",
@@ -159,6 +163,9 @@ export const WRITE_TEXT = table(
       backdated:
         "It starts in the past. Any earlier use that it covers counts as your bureau’s late paperwork.",
       expired: "Its end is in the past, so it covers no further use.",
+      scheduled:
+        "No other amendment can apply before this one. Until then, the grant can only be suspended or revoked.",
+      gap: "The grant expires before this applies, and covers no use in between.",
       first_quota:
         "This is the grant’s first quota, so counting restarts at 0. The rows used so far are not taken from it.",
       parallel: "The grantee also has grant {leaves} for this data, which this does not change.",
@@ -289,6 +296,8 @@ export const WRITE_TEXT = table(
         "记录 {leaves} 中没有涉及被调查单位的此类问题，本案不会对其现有问题作出认定。请核对被调查单位和问题类型。",
       accepted_openly:
         "本次承认也将针对记录 {leaves} 写入，以便数据提供单位等可查看该记录的单位知悉。它们看不到您填写的理由和案件内容。",
+      not_established:
+        "这不会使记录 {leaves} 形成已认定的问题：这些记录不涉及被调查单位的此类问题，或此前“不成立”的结论在新案结案前仍然有效。",
       retracts: "本次结案将撤回此前认定成立的案件 {leaves}。",
       corrected: "对方单位已更正记录 {leaves}。本次答复针对更正后的内容，请先阅读。",
       uncovered: "对记录 {leaves} 的认定不包含被调查单位的部分更正，因为这些更正提交较晚或数量过多。",
@@ -296,6 +305,8 @@ export const WRITE_TEXT = table(
     warnings: {
       backdated: "起始时间在过去。由此涵盖的既往使用将计为本单位的手续补录。",
       expired: "截止时间已过，不再涵盖此后的使用。",
+      scheduled: "此后的其他变更均不能早于本次变更生效。在此之前，该授权只能暂停或撤销。",
+      gap: "该授权将在本次变更生效前到期，其间的使用不在授权范围内。",
       first_quota: "这是该授权首次设置配额，行数将从 0 重新计算，此前已用的行数不计入配额。",
       parallel: "被授权方就该数据另有授权 {leaves}，本次操作不影响该授权。",
       still_waits: "本次授权不是对申请 {leaves} 的批复，该申请仍待审批。",

@@ -56,7 +56,7 @@ function startProxy(provider: Provider, socket: string): Promise<Server> {
 }
 
 /** Writes a contexts file in which each bureau has the certificate of a console that may grant. */
-async function writeClerkContexts(ledger: DevLedger): Promise<void> {
+export async function writeClerkContexts(ledger: DevLedger): Promise<void> {
   const contexts = await readFile(join(ledger.dir, "ledger/contexts.toml"), "utf8");
   const ofClerks = contexts
     .replace(/\/client\.(pem|key)"/g, '/clerk.$1"')

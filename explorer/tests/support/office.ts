@@ -58,7 +58,7 @@ export async function settled(page: Page): Promise<void> {
   await page.evaluate(async () => {
     for (let quietFrames = 0; quietFrames < 3;) {
       await new Promise(requestAnimationFrame);
-      quietFrames = document.querySelector(".loading") ? 0 : quietFrames + 1;
+      quietFrames = document.querySelector(".loading, [hidden][aria-busy]") ? 0 : quietFrames + 1;
     }
   });
 }

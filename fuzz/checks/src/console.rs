@@ -152,6 +152,7 @@ impl Target for Console {
         let api = Api {
             client,
             context: "fuzz".to_owned(),
+            certificate_role: None,
             freshness: Freshness::Linearizable,
             deadlines: Deadlines::DEFAULT,
             store: None,

@@ -105,6 +105,7 @@ pub(super) async fn run(
         freshness: stale::freshness(),
         deadlines: arguments.deadlines.into(),
         store: None,
+        certificate_role: None,
     };
 
     if let Some(ExploreCommand::Who { trace, settings }) = &arguments.command {
@@ -131,7 +132,7 @@ pub(super) async fn run(
         return serve(connection, api, file).await;
     }
     let (local, rights) = if arguments.demo {
-        check_certificate(connection)?;
+        let api = Api { certificate_role: Some(check_certificate(connection)?.role_name), ..api };
         let (private_client, _) = contexts::client(connection)?;
         (Local::demo(api, private_client, arguments.tag_keys.clone(), port).await?, "reads and writes")
     } else {
@@ -149,7 +150,8 @@ pub(super) async fn run(
 async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result<Exit> {
     super::start_logging()?;
 
-    if check_certificate(connection)? == Role::Client {
+    let certificate = check_certificate(connection)?;
+    if certificate.role() == Role::Client {
         console::note(
             "this certificate may do more than the console needs: issue one with the role `console` or `clerk`",
         )?;
@@ -158,6 +160,7 @@ async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result
     let settings = Settings::read(file)?;
     let mut terminated = signal(SignalKind::terminate())?;
     let (private_client, _) = contexts::client(connection)?;
+    let api = Api { certificate_role: Some(certificate.role_name), ..api };
     let server = Server::bind(api, private_client, file, &settings)?;
 
     console::result(format_args!("listening on {}", settings.socket.display()))?;
@@ -165,8 +168,8 @@ async fn serve(connection: &Connection, api: Api, file: &Path) -> anyhow::Result
     Ok(Exit::Ok)
 }
 
-/// Returns the certificate's role. An administrator's would put the bureau's vote behind a login.
-fn check_certificate(connection: &Connection) -> anyhow::Result<Role> {
+/// Returns the console's certificate. An administrator's would put the bureau's vote behind a login.
+fn check_certificate(connection: &Connection) -> anyhow::Result<Certificate> {
     let file = contexts::certificate(connection)?;
     let certificate = Certificate::read(&file)?;
 
@@ -179,5 +182,5 @@ fn check_certificate(connection: &Connection) -> anyhow::Result<Role> {
             file.display()
         )));
     }
-    Ok(certificate.role())
+    Ok(certificate)
 }

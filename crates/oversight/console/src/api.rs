@@ -21,7 +21,7 @@ use serde::Serialize;
 use crate::console::Staff;
 use crate::failure::{Failure, FailureClass, Problem};
 use crate::store::SharedStore;
-use crate::{assets, gzip, results, sharing};
+use crate::{assets, gzip, results, screen, sharing};
 
 /// How the pages reach the ledger.
 #[derive(Clone, Debug)]
@@ -36,6 +36,8 @@ pub struct Api {
     pub deadlines: Deadlines,
     /// The store of results, if there is one. The caller runs its follower.
     pub store: Option<Arc<SharedStore>>,
+    /// The role in a console's certificate, which limits what its staff can write.
+    pub certificate_role: Option<String>,
 }
 
 /// The API of one call. The routes have no state, so a handler can reach the ledger only in its caller's scope.
@@ -78,6 +80,7 @@ fn reads() -> Router {
         .route("/api/bureau-names", post(results::bureau_names))
         .route("/api/corrected-matches", post(results::corrected_matches))
         .route("/api/review", post(results::review))
+        .route("/api/screen", post(screen::screen))
         .merge(sharing::routes())
         .route("/api/{method}", post(relay))
         .layer(from_fn(gzip::json))

@@ -12,6 +12,7 @@ mod export;
 mod follow_up;
 mod grants;
 mod limits;
+pub(crate) mod offers;
 mod other_change;
 mod pending;
 pub(crate) mod person;
@@ -22,6 +23,7 @@ mod room;
 pub(crate) mod second_person;
 mod settings;
 mod socket;
+mod still_shared;
 mod terms;
 mod write;
 
@@ -116,6 +118,7 @@ impl Console {
             .merge(route::<applications::Refuse>())
             .merge(route::<requests::AnswerObjection>())
             .merge(route::<requests::ConfirmRecall>())
+            .route("/api/offers", post(offers::offers))
             .route("/api/person", post(person::uses))
             .route("/api/confirm", post(confirm::confirm))
             .route("/api/export", post(export::export))

@@ -46,6 +46,7 @@ pub(crate) enum FailureClass {
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Code {
     Busy,
+    CasePending,
     Changed,
     Expired,
     InvalidItems,
@@ -66,8 +67,10 @@ pub(crate) enum Code {
     NotSupervisor,
     OldRules,
     OutOfScope,
+    OwnCase,
     OwnWrite,
     PersonalData,
+    PersonalSearch,
     PreparerLeft,
     Timeout,
     UnknownId,

@@ -27,6 +27,8 @@
 //! The console adds writes to the explorer. Each kind of write has a typed route of its own (`Action` in
 //! `console/prepare.rs`), so a browser cannot submit a record of its own making.
 //!
+//! A page shows a form's button only if the console offers that form (`console/offers.rs`).
+//!
 //! A write has two steps:
 //!
 //! 1. *Prepare* builds a batch with its request ID, and keeps it for the person who asked.
@@ -68,6 +70,7 @@ mod gzip;
 mod headers;
 mod local;
 mod results;
+mod screen;
 mod sharing;
 mod store;
 #[cfg(test)]

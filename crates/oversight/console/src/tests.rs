@@ -86,6 +86,7 @@ fn typescript() -> String {
     all.visit::<sharing::Grants>();
     all.visit::<sharing::LicenceStateJson<'_>>();
     all.visit::<sharing::Waiting>();
+    all.visit::<crate::console::offers::OfferJson>();
 
     all.visit::<confirm::ConfirmedJson>();
     all.visit::<person::UsageJson<'_>>();

@@ -12,7 +12,8 @@ use muniment_proto::v1::ListDossiersRequest;
 use muniment_state_machine::has_common_catalogue;
 
 pub use self::drafts::Description;
-pub(crate) use self::lookup::{ensure_shared, full_codes, item_codes};
+pub use self::lookup::ensure_shared;
+pub(crate) use self::lookup::{full_codes, item_codes};
 pub use self::provider::Provider;
 use crate::history::{body, misfiled, records};
 use crate::{Error, Event, Result, Sharing};

@@ -137,6 +137,8 @@ pub enum RefusalCode {
     AlreadyGranted,
     /// An amendment is scheduled for a later time.
     AmendedLater,
+    /// The amendment would take effect after the grant's end.
+    AfterEnd,
     /// The grant is suspended already.
     Suspended,
     /// It has no suspension to end.

@@ -72,6 +72,12 @@ impl Grant {
         self.versions.get(position).filter(|_| !self.has_ended())
     }
 
+    /// When its last amendment takes effect, if that is still to come. No other amendment can take effect earlier.
+    #[must_use]
+    pub fn last_scheduled_amendment(&self) -> Option<UnixMillis> {
+        self.authorisation.versions.last().map(|version| version.effective).filter(|from| *from > self.now)
+    }
+
     pub(crate) fn is_revoked(&self) -> bool {
         self.authorisation.revoked_from.is_some_and(|from| from <= self.now)
     }

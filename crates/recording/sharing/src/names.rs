@@ -75,6 +75,18 @@ impl Sharing<'_> {
         Ok(name)
     }
 
+    /// The names and the prefixes in which the caller may act. A whole bureau's own name is the first.
+    pub fn acting_parties(&self) -> Result<Vec<String>> {
+        let bureau = self.bureau()?;
+        let scope = self.client.acts_for().into_iter().flat_map(|scope| scope.entries().iter().cloned());
+        let listed = self.parties.of(bureau).into_iter().flat_map(|list| &list.parties);
+
+        let mut seen = BTreeSet::new();
+        let candidates = scope.chain([self.name_of(bureau)?]).chain(listed.map(|word| word.code.clone()));
+        let acting = candidates.filter(|entry| self.ensure_may_use(&name_under(entry), "act").is_ok());
+        Ok(acting.filter(|entry| seen.insert(entry.clone())).collect())
+    }
+
     /// A party's name for people. A title never replaces the code, since two parties may have the same.
     #[must_use]
     pub fn label(&self, name: &str) -> String {
@@ -151,6 +163,11 @@ impl Sharing<'_> {
             .filter(|word| !word.code.ends_with('*'))
             .cloned()
     }
+}
+
+/// Some name that a prefix covers. A full name stays as it is.
+pub(crate) fn name_under(entry: &str) -> String {
+    entry.replace('*', "unnamed")
 }
 
 /// The spellings that a typed `SCHEME:VALUE` may have in records, the likeliest first.

@@ -8,6 +8,7 @@ use crate::RefusalKind::{Invalid, NotPermitted};
 use crate::catalogue::Entry;
 use crate::grant::terms_in;
 use crate::history::{body, records};
+use crate::names::name_under;
 use crate::{Error, RefusalCode, Result, Sharing};
 
 impl Sharing<'_> {
@@ -62,10 +63,8 @@ impl Sharing<'_> {
 
     /// Some name of a department, for a check that must have one. `None` for a whole bureau.
     pub(crate) fn any_department_name(&self) -> Option<String> {
-        let scope = self.client.acts_for()?.entries().iter().cloned();
-        let listed = self.parties.owners.entries_of(self.client.bureau()?);
-
-        scope.chain(listed).map(|entry| entry.replace('*', "unnamed")).find(|name| self.owns_name(name))
+        self.client.acts_for()?;
+        self.acting_parties().ok()?.first().map(|entry| name_under(entry))
     }
 
     /// Fails unless the caller acts for a party, given the bureau that does.

@@ -23,6 +23,10 @@ pub enum WarningCode {
     Backdated,
     /// The grant's end is in the past.
     Expired,
+    /// The amendment takes effect in the future, and no other can before it.
+    Scheduled,
+    /// The grant expires before the amendment that extends it takes effect.
+    Gap,
     /// The grant gets its first quota, so counting restarts.
     FirstQuota,
     /// The grantee has another grant for the same data.

@@ -9,7 +9,7 @@ import { Card, Fact, Facts, Title } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
-import { useActingBureau } from "../console/staff";
+import { useIsDepartment } from "../console/staff";
 import type { Application, Item } from "../generated/json";
 import { Loaded } from "../loaded";
 import { PendingCards } from "../pending/card";
@@ -18,7 +18,7 @@ import { PartyFact, WishFacts } from "../sharing/facts";
 import { EventLine, HistoryCard } from "../sharing/history";
 import { APPLICATION_TONES, DataSets } from "../sharing/inline";
 import { readApplications, readItems } from "../sharing/things";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
 
 interface Props {
   of: Application;
@@ -37,8 +37,6 @@ function SubmitterFact({ of: { history } }: { of: Application }): JSX.Element {
 
 function Actions({ of, items }: Props): JSX.Element {
   const text = useText(ACTION_TEXT);
-  const isProvider = useActingBureau("approver") === of.provider_bureau;
-  const isApplicant = useActingBureau("applicant") === of.consumer_bureau;
 
   const application = of.leaf;
   const subject = (
@@ -53,27 +51,13 @@ function Actions({ of, items }: Props): JSX.Element {
   );
 
   return (
-    <div class="actions write-actions">
-      {isProvider && of.state === "waiting" && (
-        <>
-          <WriteButton
-            label={text.approve}
-            target={{ route: "approve", application }}
-            terms={of}
-            items={items}
-            subject={subject}
-          />
-          <WriteButton label={text.refuse} target={{ route: "refuse", application }} subject={subject} />
-        </>
-      )}
-      {isApplicant && (of.state === "waiting" || of.state === "lapsed") && (
-        <WriteButton
-          label={text.withdrawApplication}
-          target={{ route: "withdraw-application", application }}
-          subject={subject}
-        />
-      )}
-    </div>
+    <OfferedActions
+      actions={[
+        { label: text.approve, target: { route: "approve", application }, terms: of, items, subject },
+        { label: text.refuse, target: { route: "refuse", application }, subject },
+        { label: text.withdrawApplication, target: { route: "withdraw-application", application }, subject },
+      ]}
+    />
   );
 }
 
@@ -112,6 +96,7 @@ function StateCard({ of, items }: Props): JSX.Element {
 
 export function ApplicationPage({ leaf }: { leaf: number }): JSX.Element {
   const text = useText(SHARING_TEXT);
+  const unknown = useIsDepartment() ? text.noApplicationOfDepartment : text.noApplication;
   const load = useLoad(async (signal) => {
     const [application] = (await readApplications({ leaf, with_closed: true }, signal)).applications;
     return { application, items: await readItems(application?.data_sets ?? [], signal) };
@@ -129,7 +114,7 @@ export function ApplicationPage({ leaf }: { leaf: number }): JSX.Element {
               <HistoryCard events={application.history} />
             </>
           ) : (
-            <Notice tone="plain" title={text.noApplication} />
+            <Notice tone="plain" title={unknown} />
           )
         }
       </Loaded>

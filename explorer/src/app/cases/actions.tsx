@@ -7,9 +7,8 @@ import { ACTION_TEXT } from "../../text/write";
 import { Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { PackageExport } from "../console/package";
-import { useActingBureau } from "../console/staff";
 import type { Case } from "../generated/json";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
 import { summaryOf } from "./case";
 import { Replies } from "./remark";
 import { CaseLine } from "./words";
@@ -29,32 +28,17 @@ function Subject({ of }: { of: Case }): JSX.Element {
 
 export function CaseActions({ of }: { of: Case }): JSX.Element {
   const [text, cases] = [useText(ACTION_TEXT), useText(CASES_TEXT)];
-  const [responder, supervisor] = [useActingBureau("responder"), useActingBureau("supervisor")];
-  const canReply = of.state !== "closed" && of.bureau === responder && !of.confidential;
-  const canClose = of.state !== "closed" && of.supervisor === supervisor;
   const shared = { about: `${cases.case} ${of.leaf}`, subject: <Subject of={of} /> };
   const followUps = [...of.replies, ...(of.closing ? [of.closing] : [])].map(({ leaf }) => leaf);
   const seen = of.replies.at(-1)?.leaf;
   return (
     <>
-      {(canReply || canClose) && (
-        <div class="actions write-actions">
-          {canReply && (
-            <WriteButton
-              label={text.replyToCase}
-              target={{ route: "reply", leaf: of.leaf, seen }}
-              {...shared}
-            />
-          )}
-          {canClose && (
-            <WriteButton
-              label={text.closeCase}
-              target={{ route: "close-case", case: of.leaf, seen }}
-              {...shared}
-            />
-          )}
-        </div>
-      )}
+      <OfferedActions
+        actions={[
+          { label: text.replyToCase, target: { route: "reply", leaf: of.leaf, seen }, ...shared },
+          { label: text.closeCase, target: { route: "close-case", case: of.leaf, seen }, ...shared },
+        ]}
+      />
       <PackageExport name={`case-${of.leaf}`} contents={{ leaves: [...of.leaves, of.leaf, ...followUps] }} />
     </>
   );

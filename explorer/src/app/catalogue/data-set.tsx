@@ -11,8 +11,6 @@ import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { useLoad } from "../../ui/use-load";
 import { ApplicationTable } from "../applications/list";
-import { useActingBureau } from "../console/staff";
-import { useDirectory } from "../data/directory";
 import type { Entry } from "../generated/json";
 import { GrantTable } from "../grants/list";
 import { Loaded } from "../loaded";
@@ -22,16 +20,12 @@ import { DescriptionFacts, PartyFact } from "../sharing/facts";
 import { HistoryCard } from "../sharing/history";
 import { IncompleteNotice } from "../sharing/inline";
 import { readApplications, readEntry, readGrants } from "../sharing/things";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
 
 function Actions({ entry }: { entry: Entry }): JSX.Element {
   const text = useText(ACTION_TEXT);
-  const isProvider = useActingBureau("approver") === entry.provider_bureau;
-  const applicant = useActingBureau("applicant");
-
-  const { data_set, items, is_shared } = entry;
-  const own = useDirectory().bureaus.find(({ bureau }) => bureau === applicant);
-  const mayApply = applicant !== undefined && !own?.ownNames.includes(entry.provider);
+  const { data_set, items } = entry;
+  const shown = { data_set, seen: entry.last_leaf };
 
   const subject = (
     <div class="draft-record">
@@ -45,39 +39,14 @@ function Actions({ entry }: { entry: Entry }): JSX.Element {
   );
 
   return (
-    <div class="actions write-actions">
-      {is_shared && mayApply && (
-        <WriteButton
-          label={text.apply}
-          target={{ route: "apply", data_set, seen: entry.last_leaf }}
-          items={items}
-          subject={subject}
-        />
-      )}
-      {is_shared && isProvider && (
-        <WriteButton
-          label={text.grant}
-          target={{ route: "grant", data_set, seen: entry.last_leaf }}
-          items={items}
-          subject={subject}
-        />
-      )}
-      {isProvider && (
-        <>
-          <WriteButton
-            label={text.updateEntry}
-            target={{ route: "update-entry", data_set, seen: entry.last_leaf }}
-            entry={entry}
-            subject={subject}
-          />
-          <WriteButton
-            label={text.withdrawEntry}
-            target={{ route: "withdraw-entry", data_set, seen: entry.last_leaf }}
-            subject={subject}
-          />
-        </>
-      )}
-    </div>
+    <OfferedActions
+      actions={[
+        { label: text.apply, target: { route: "apply", ...shown }, items, subject },
+        { label: text.grant, target: { route: "grant", ...shown }, items, subject },
+        { label: text.updateEntry, target: { route: "update-entry", ...shown }, entry, subject },
+        { label: text.withdrawEntry, target: { route: "withdraw-entry", ...shown }, subject },
+      ]}
+    />
   );
 }
 
@@ -95,7 +64,7 @@ function EntryCard({ entry }: { entry: Entry }): JSX.Element {
       <Facts>
         <DescriptionFacts of={entry} />
       </Facts>
-      {entry.state === "published" && <Actions entry={entry} />}
+      <Actions entry={entry} />
     </Card>
   );
 }

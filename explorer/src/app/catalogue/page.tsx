@@ -11,7 +11,6 @@ import { useText } from "../../ui/preferences";
 import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
-import { useActingBureau } from "../console/staff";
 import { callLocal } from "../data/api";
 import type { Catalogue, Entry } from "../generated/json";
 import { Loaded } from "../loaded";
@@ -19,7 +18,7 @@ import { thingHref } from "../route";
 import { BureauChoice, readBureau } from "../search/bureau-choice";
 import { RouteForm } from "../search/inputs";
 import { IncompleteNotice } from "../sharing/inline";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
 
 function Entries({ found }: { found: Catalogue }): JSX.Element {
   const text = useText(SHARING_TEXT);
@@ -64,7 +63,6 @@ export function CataloguePage({ params }: { params: URLSearchParams }): JSX.Elem
   const { field } = useText(SCHEMA_TEXT);
   const { anyBureau } = useText(CASES_TEXT);
   const { publish } = useText(ACTION_TEXT);
-  const mayPublish = useActingBureau("approver") !== undefined;
 
   const words = params.get("text") ?? "";
   const withWithdrawn = params.has("withdrawn");
@@ -80,7 +78,7 @@ export function CataloguePage({ params }: { params: URLSearchParams }): JSX.Elem
     <>
       <div class="card-head">
         <Title text={pages.catalogue} />
-        {mayPublish && <WriteButton label={publish} target={{ route: "publish" }} subject={null} />}
+        <OfferedActions actions={[{ label: publish, target: { route: "publish" }, subject: null }]} />
       </div>
       <RouteForm page="catalogue">
         <div class="fields">

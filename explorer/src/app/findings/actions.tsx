@@ -9,18 +9,17 @@ import { ACTION_TEXT } from "../../text/write";
 import { RecordLinks } from "../../ui/inline";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import { useActingBureau } from "../console/staff";
+import { useLedger } from "../data/ledger";
 import type { Finding } from "../generated/json";
-import { WriteButton } from "../write/host";
-import { isCounted, isUndecided } from "./finding";
+import { OfferedActions, useOffers } from "../write/offers";
+import type { Action, Form } from "../write/offers";
+import { isUndecided } from "./finding";
 import { FindingLine, useFindingWords } from "./words";
 
 const CASE_RECORDS_MAX = 64;
 
-/** A supervisor can decide a finding in any state, and so also uphold one that was cleared. */
-function canOpenCase({ bureau, moved, case: latest }: Finding, supervisor: number | undefined): boolean {
-  const isPending = latest !== null && latest.state !== "closed";
-  return supervisor !== undefined && bureau !== supervisor && !moved && !isPending;
+function caseForm({ bureau, type }: Finding, leaves: readonly number[]): Form {
+  return { route: "open-case", leaves, against: bureau, type };
 }
 
 function RecordsFact({ leaves }: { leaves: readonly number[] }): JSX.Element {
@@ -35,14 +34,12 @@ function RecordsFact({ leaves }: { leaves: readonly number[] }): JSX.Element {
 
 export function FindingActions({ finding }: { finding: Finding }): JSX.Element | null {
   const [text, common, { types }] = [useText(ACTION_TEXT), useText(COMMON_TEXT), useText(FINDING_TEXT)];
-  const [responder, supervisor] = [useActingBureau("responder"), useActingBureau("supervisor")];
+  const own = useLedger().context.bureau;
+  const { leaf, type, bureau, reply } = finding;
 
-  const { leaf, type, bureau, state, reply } = finding;
-  // A reply about either side's report counts for both.
-  const isUnanswered = finding.awaits_reply || (state === "open" && !isCounted(finding));
-  const canReply = bureau === responder && !finding.expired && (isUnanswered || reply !== null);
-  const canOpen = canOpenCase(finding, supervisor);
-  if (!canReply && !canOpen) return null;
+  // Such a line only marks the day from which a correction has moved the finding.
+  if (finding.moved) return null;
+
   const about = common.recordNumber(BigInt(leaf)) + common.separator + types[type];
   const subject = (
     <div class="draft-record">
@@ -50,59 +47,57 @@ export function FindingActions({ finding }: { finding: Finding }): JSX.Element |
       <RecordsFact leaves={[leaf]} />
     </div>
   );
-  return (
-    <div class="actions write-actions">
-      {canReply && (
-        <WriteButton
-          label={isUnanswered ? text.reply : text.replyAgain}
-          about={about}
-          target={{ route: "reply", leaf, type, seen: reply?.leaf }}
-          subject={subject}
-        />
-      )}
-      {canOpen && (
-        <WriteButton
-          label={text.openCase}
-          about={about}
-          target={{ route: "open-case", leaves: [leaf], seen: finding.case?.leaf }}
-          initial={{ against: bureau ?? undefined, type }}
-          subject={subject}
-        />
-      )}
-    </div>
-  );
+  const replying: Action = {
+    label: finding.awaits_reply || reply === null ? text.reply : text.replyAgain,
+    target: { route: "reply", leaf, type, seen: reply?.leaf },
+    about,
+    subject,
+  };
+  const opening: Action = {
+    label: text.openCase,
+    target: { route: "open-case", leaves: [leaf], seen: finding.case?.leaf },
+    form: caseForm(finding, [leaf]),
+    initial: { against: bureau ?? undefined, type },
+    about,
+    subject,
+  };
+
+  // A reply names only a record and a type. The record may have a finding of that type about another bureau too.
+  return <OfferedActions actions={bureau === own ? [replying, opening] : [opening]} />;
 }
 
 /** A button for each accused and type that has several undecided findings. */
 export function JointCaseActions({ findings }: { findings: readonly Finding[] }): JSX.Element {
   const [text, { types }, words] = [useText(ACTION_TEXT), useText(FINDING_TEXT), useFindingWords()];
-  const supervisor = useActingBureau("supervisor");
-  const eligible = findings.filter((finding) => isUndecided(finding) && canOpenCase(finding, supervisor));
-  const button = (first: Finding): JSX.Element | false => {
+
+  const undecided = findings.filter((finding) => isUndecided(finding) && !finding.moved);
+  const offers = useOffers(undecided.map((finding) => caseForm(finding, [finding.leaf])));
+  const eligible = undecided.filter((_, position) => offers.state === "ready" && offers.value[position]);
+
+  const jointCase = (first: Finding): Action[] => {
     const { bureau, type } = first;
-    const group = eligible.filter((it) => it.bureau === bureau && it.type === type);
+    const group = eligible.filter((finding) => finding.bureau === bureau && finding.type === type);
     const leaves = [...new Set(group.map(({ leaf }) => leaf))].slice(0, CASE_RECORDS_MAX);
-    if (bureau === null || group[0] !== first || leaves.length < 2) return false;
+    if (bureau === null || group[0] !== first || leaves.length < 2) return [];
+
     leaves.sort((one, other) => one - other);
-    return (
-      <WriteButton
-        label={text.about(
+    const seen = Math.max(...group.map((finding) => finding.case?.leaf ?? 0));
+    return [
+      {
+        label: text.about(
           text.openJointCase(leaves.length),
           text.group(types[type], words.concerned(bureau)),
-        )}
-        target={{
-          route: "open-case",
-          leaves,
-          seen: Math.max(...group.map((finding) => finding.case?.leaf ?? 0)),
-        }}
-        initial={{ against: bureau, type }}
-        subject={
+        ),
+        target: { route: "open-case", leaves, seen },
+        form: caseForm(first, leaves),
+        initial: { against: bureau, type },
+        subject: (
           <div class="draft-record">
             <RecordsFact leaves={leaves} />
           </div>
-        }
-      />
-    );
+        ),
+      },
+    ];
   };
-  return <>{eligible.length > 1 && <div class="actions write-actions">{eligible.map(button)}</div>}</>;
+  return <OfferedActions actions={eligible.flatMap(jointCase)} />;
 }

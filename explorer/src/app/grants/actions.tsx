@@ -5,17 +5,13 @@ import type { JSX } from "preact";
 import { ACTION_TEXT } from "../../text/write";
 import { Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import { useActingBureau } from "../console/staff";
 import type { Grant, Item } from "../generated/json";
 import { PartyFact } from "../sharing/facts";
 import { DataSets } from "../sharing/inline";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
 
-export function GrantActions({ grant, items }: { grant: Grant; items: readonly Item[] }): JSX.Element | null {
+export function GrantActions({ grant, items }: { grant: Grant; items: readonly Item[] }): JSX.Element {
   const text = useText(ACTION_TEXT);
-  const mayAmend = useActingBureau("approver") === grant.provider_bureau;
-  const mayStop = useActingBureau("grantor") === grant.provider_bureau;
-  if (grant.state === "revoked") return null;
 
   const subject = (
     <div class="draft-record">
@@ -28,29 +24,16 @@ export function GrantActions({ grant, items }: { grant: Grant; items: readonly I
     </div>
   );
   const shown = { grant: grant.leaf, seen: grant.last_leaf };
-  const steps = [grant.state === "suspended" ? "resume" : "suspend", "revoke"] as const;
+  const terms = grant.scheduled_terms ?? grant.terms;
 
   return (
-    <div class="actions write-actions">
-      {mayAmend && (
-        <WriteButton
-          label={text.amend}
-          target={{ route: "amend", ...shown }}
-          terms={grant.scheduled_terms ?? grant.terms}
-          items={items}
-          subject={subject}
-        />
-      )}
-      {mayStop &&
-        steps.map((route) => (
-          <WriteButton
-            key={route}
-            label={text[route]}
-            target={route === "resume" ? { route, ...shown } : { route, grant: grant.leaf }}
-            items={items}
-            subject={subject}
-          />
-        ))}
-    </div>
+    <OfferedActions
+      actions={[
+        { label: text.amend, target: { route: "amend", ...shown }, terms, items, subject },
+        { label: text.suspend, target: { route: "suspend", grant: grant.leaf }, items, subject },
+        { label: text.resume, target: { route: "resume", ...shown }, items, subject },
+        { label: text.revoke, target: { route: "revoke", grant: grant.leaf }, items, subject },
+      ]}
+    />
   );
 }

@@ -8,7 +8,6 @@ import { useText } from "../../ui/preferences";
 import { Paged, Table } from "../../ui/table";
 import type { Column } from "../../ui/table";
 import { useLoad } from "../../ui/use-load";
-import { useActingBureau } from "../console/staff";
 import { useLedger } from "../data/ledger";
 import { FilterButtons, useFilter } from "../filter";
 import type { Grant } from "../generated/json";
@@ -17,6 +16,7 @@ import type { Side } from "../reports/report";
 import { pageHref, thingHref } from "../route";
 import { DataSets, IncompleteNotice, Texts } from "../sharing/inline";
 import { readGrants } from "../sharing/things";
+import { useOffers } from "../write/offers";
 import { StateCell } from "./state";
 
 const FILTERS = ["current", "suspended", "ended"] as const;
@@ -71,7 +71,10 @@ export function GrantTable({
 export function GrantsPage({ side, params }: { side: Side; params: URLSearchParams }): JSX.Element {
   const text = useText(SHARING_TEXT);
   const own = useLedger().context.bureau ?? undefined;
-  const mayGrant = useActingBureau("approver") !== undefined;
+
+  // Whoever can publish a data set can grant it.
+  const publishing = useOffers([{ route: "publish" }]);
+  const mayGrant = publishing.state === "ready" && Boolean(publishing.value[0]);
 
   const isGiven = side === "provider";
   const [filter, choose] = useFilter(params, "state", FILTERS);

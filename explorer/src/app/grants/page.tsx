@@ -14,6 +14,7 @@ import { useText } from "../../ui/preferences";
 import { Notice } from "../../ui/status";
 import { startOfDay } from "../../ui/time";
 import { useLoad } from "../../ui/use-load";
+import { useIsDepartment } from "../console/staff";
 import { ifNotFound } from "../data/api";
 import { useLedger } from "../data/ledger";
 import { askInParts } from "../data/merged";
@@ -127,11 +128,12 @@ function NoGrant({ index }: { index: bigint }): JSX.Element {
   const common = useText(COMMON_TEXT);
   const ledger = useLedger();
   const load = useLoad((signal) => ledger.receipt(index, signal).catch(ifNotFound));
+  const withheld = useIsDepartment() ? text.outsideDepartment : text.othersGrant;
 
   return (
     <Loaded load={load}>
       {(receipt) => (
-        <Notice tone="plain" title={receipt?.leaf.stub.kind === GRANT ? text.othersGrant : text.notGrant}>
+        <Notice tone="plain" title={receipt?.leaf.stub.kind === GRANT ? withheld : text.notGrant}>
           {receipt && <a href={targetHref("record", String(index))}>{common.recordNumber(index)}</a>}
         </Notice>
       )}

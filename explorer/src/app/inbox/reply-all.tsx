@@ -8,11 +8,11 @@ import { grouped } from "../../text/table";
 import { ACTION_TEXT } from "../../text/write";
 import { Fact, Facts } from "../../ui/layout";
 import { useText } from "../../ui/preferences";
-import { useActingBureau } from "../console/staff";
 import type { Scope } from "../findings/read";
 import type { Awaiting } from "../generated/json";
 import { readPeriod } from "../search/values";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
+import type { Action } from "../write/offers";
 import { useSource } from "./source";
 
 interface Props {
@@ -22,28 +22,26 @@ interface Props {
 }
 
 /** The console's reply to exactly the findings that a row counts. */
-export function ReplyToAll({ row, bureau, scope }: Props): JSX.Element | null {
+export function ReplyToAll({ row, bureau, scope }: Props): JSX.Element {
   const [text, inbox, { types, topics }] = [useText(ACTION_TEXT), useText(INBOX_TEXT), useText(FINDING_TEXT)];
   const [{ finding }, { separator }, source] = [useText(FINDINGS_TEXT), useText(COMMON_TEXT), useSource()];
-  if (useActingBureau("responder") !== bureau) return null;
   const { type, claimant, count, leaves, until_ms } = row;
   const since_ms = readPeriod(new URLSearchParams(scope)).sinceMs;
-  return (
-    <div class="actions write-actions">
-      <WriteButton
-        label={text.replyToAll(count)}
-        about={types[type] + separator + source(row)}
-        target={{ route: "reply-all", type, claimant, count, leaves, until_ms, since_ms }}
-        subject={
-          <div class="draft-record">
-            <Facts>
-              <Fact name={finding}>{topics[type]}</Fact>
-              <Fact name={inbox.source}>{source(row)}</Fact>
-              <Fact name={inbox.count}>{grouped(count)}</Fact>
-            </Facts>
-          </div>
-        }
-      />
-    </div>
-  );
+
+  const action: Action = {
+    label: text.replyToAll(count),
+    about: types[type] + separator + source(row),
+    target: { route: "reply-all", type, claimant, count, leaves, until_ms, since_ms },
+    form: { route: "reply-all", bureau },
+    subject: (
+      <div class="draft-record">
+        <Facts>
+          <Fact name={finding}>{topics[type]}</Fact>
+          <Fact name={inbox.source}>{source(row)}</Fact>
+          <Fact name={inbox.count}>{grouped(count)}</Fact>
+        </Facts>
+      </div>
+    ),
+  };
+  return <OfferedActions actions={[action]} />;
 }

@@ -10,14 +10,14 @@ import { Bureau, Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { dayOrMinute, localDate } from "../../ui/time";
 import { shortened } from "../cases/remark";
-import { useActingBureau } from "../console/staff";
 import { Dates } from "../findings/dates";
 import type { Scope } from "../findings/read";
 import { selectionHref } from "../findings/selection";
 import type { Awaiting, Case, Duty } from "../generated/json";
 import { thingHref } from "../route";
 import { DataSetLinks, DataSets } from "../sharing/inline";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
+import type { Action } from "../write/offers";
 import { periodOptions, ReplyCommands, typeOption } from "./commands";
 import { ReplyToAll } from "./reply-all";
 import { useSource } from "./source";
@@ -55,10 +55,8 @@ function DutyDetail({ duty, isShort }: { duty: Duty; isShort?: boolean }): JSX.E
   );
 }
 
-function DutyAction({ duty }: { duty: Duty }): JSX.Element | false {
+function DutyAction({ duty }: { duty: Duty }): JSX.Element {
   const text = useText(ACTION_TEXT);
-  const mayAnswer = useActingBureau("approver") !== undefined;
-  const mayConfirm = useActingBureau("applicant") !== undefined;
 
   const subject = (
     <div class="draft-record lines">
@@ -71,26 +69,16 @@ function DutyAction({ duty }: { duty: Duty }): JSX.Element | false {
   );
   const shared = { subject, about: String(duty.leaf) };
 
-  if (duty.kind === "objection")
-    return (
-      mayAnswer && (
-        <WriteButton
-          label={text.answerObjection}
-          target={{ route: "answer-objection", objection: duty.leaf }}
-          {...shared}
-        />
-      )
-    );
-  return (
-    duty.kind === "recall" &&
-    mayConfirm && (
-      <WriteButton
-        label={text.confirmRecall}
-        target={{ route: "confirm-recall", recall: duty.leaf }}
-        {...shared}
-      />
-    )
-  );
+  // Applications and cases have pages of their own.
+  const actions: Partial<Record<Duty["kind"], Action[]>> = {
+    objection: [
+      { label: text.answerObjection, target: { route: "answer-objection", objection: duty.leaf }, ...shared },
+    ],
+    recall: [
+      { label: text.confirmRecall, target: { route: "confirm-recall", recall: duty.leaf }, ...shared },
+    ],
+  };
+  return <OfferedActions actions={actions[duty.kind] ?? []} />;
 }
 
 function dutyHref({ kind, leaf, grant }: Duty): string | undefined {

@@ -7,7 +7,7 @@ import { SCHEMA_TEXT } from "../../text/schema";
 import { useText } from "../../ui/preferences";
 import { realEdits } from "./edits";
 import { Checkbox, Options, TextField } from "./inputs";
-import { PartyField } from "./party-field";
+import { ActingPartyField } from "./party-field";
 import type { Editing, Task } from "./task";
 import { typedEntry } from "./values";
 import type { TypedEntry } from "./values";
@@ -32,7 +32,7 @@ export function EntryFields({ task, draft, change }: Editing & { task: Task }): 
             value={draft.code ?? ""}
             edit={(code) => change({ code })}
           />
-          <PartyField name={field("provider")} isOwn draft={draft} change={change} />
+          <ActingPartyField name={field("provider")} task={task} draft={draft} change={change} />
         </div>
       )}
       <Options

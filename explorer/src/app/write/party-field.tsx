@@ -1,66 +1,92 @@
-import type { JSX } from "preact";
-import { useEffect } from "preact/hooks";
+// A bureau or one of its departments, chosen from a list so that it cannot be mistyped.
+
+import type { ComponentChildren, JSX } from "preact";
 
 import { FORM_TEXT } from "../../text/forms";
 import { useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
-import type { BureauEntry } from "../data/bureaus";
-import { exactOwnNames } from "../data/department";
 import { useDirectory } from "../data/directory";
-import { useLedger } from "../data/ledger";
-import { Field } from "./inputs";
-import type { Editing } from "./task";
+import { Field, TextField } from "./inputs";
+import type { Editing, Task } from "./task";
 
-/** A bureau or one of its departments, chosen from a list so that it cannot be mistyped. */
-export function PartyField({
+interface Props extends Editing {
+  name: string;
+}
+
+function PartyOption({ code }: { code: string }): JSX.Element {
+  const { titles } = useDirectory();
+  return <option value={code}>{code.endsWith("*") ? code : titles.party(code) || code}</option>;
+}
+
+/** No list has the names under a prefix, so choosing a prefix asks for the full name. */
+function PartyChoice({
   name,
-  isOwn,
   draft,
   change,
-}: Editing & { name: string; isOwn?: boolean }): JSX.Element | null {
+  children,
+}: Props & { children: ComponentChildren }): JSX.Element {
   const text = useText(FORM_TEXT);
-  const { bureaus, titles } = useDirectory();
-  const bureauName = useBureauName();
-  const { context } = useLedger();
-  const own = context.bureau;
-
-  // A department cannot act in its bureau's name, so its own is chosen from the start.
-  const scoped = isOwn && context.acts_for !== null ? exactOwnNames(context, bureaus) : undefined;
-  const initial = draft.party ? undefined : scoped?.[0];
-  useEffect(() => {
-    if (initial !== undefined) change({ party: initial });
-  }, [initial]);
-
-  const option = (code: string): JSX.Element => (
-    <option key={code} value={code}>
-      {titles.party(code) || code}
-    </option>
-  );
-  const departments = ({ parties }: BureauEntry): JSX.Element[] =>
-    parties.filter(({ code }) => !code.endsWith("*")).map(({ code }) => option(code));
-
-  const ofAny = (entry: BureauEntry): JSX.Element => (
-    <optgroup key={entry.bureau} label={bureauName(entry.bureau)}>
-      <option value={entry.bureau}>{bureauName(entry.bureau)}</option>
-      {departments(entry)}
-    </optgroup>
-  );
-
-  const ofOwn = scoped?.map(option) ?? bureaus.filter(({ bureau }) => bureau === own).flatMap(departments);
-  if (isOwn && ofOwn.length === 0) return null;
+  const { party = "", partyName = "" } = draft;
 
   return (
-    <Field name={name}>
-      {(attributes) => (
-        <select
-          {...attributes}
-          value={draft.party ?? ""}
-          onChange={(event) => change({ party: event.currentTarget.value })}
-        >
-          {!scoped && <option value="">{isOwn && own !== null ? bureauName(own) : text.choose}</option>}
-          {isOwn ? ofOwn : bureaus.map(ofAny)}
-        </select>
+    <>
+      <Field name={name}>
+        {(attributes) => (
+          <select
+            {...attributes}
+            value={party}
+            onChange={(event) => change({ party: event.currentTarget.value })}
+          >
+            {children}
+          </select>
+        )}
+      </Field>
+      {party.endsWith("*") && (
+        <TextField
+          name={text.fullName}
+          hint={text.fullNameHint(party.slice(0, -1))}
+          value={partyName}
+          edit={(typed) => change({ partyName: typed })}
+        />
       )}
-    </Field>
+    </>
+  );
+}
+
+/** The provider or the applicant, among those that the console offers. */
+export function ActingPartyField({ task, draft, ...props }: Props & { task: Task }): JSX.Element | null {
+  const parties = task.offer?.parties ?? [];
+  const [first] = parties;
+  const { bureaus } = useDirectory();
+
+  const isOnlyBureau = parties.length === 1 && bureaus.some(({ ownNames }) => ownNames.includes(first ?? ""));
+  if (first === undefined || isOnlyBureau) return null;
+
+  return (
+    <PartyChoice {...props} draft={{ ...draft, party: draft.party ?? first }}>
+      {parties.map((code) => (
+        <PartyOption key={code} code={code} />
+      ))}
+    </PartyChoice>
+  );
+}
+
+export function GranteeField(props: Props): JSX.Element {
+  const text = useText(FORM_TEXT);
+  const { bureaus } = useDirectory();
+  const bureauName = useBureauName();
+
+  return (
+    <PartyChoice {...props}>
+      <option value="">{text.choose}</option>
+      {bureaus.map(({ bureau, parties }) => (
+        <optgroup key={bureau} label={bureauName(bureau)}>
+          <option value={bureau}>{bureauName(bureau)}</option>
+          {parties.map(({ code }) => (
+            <PartyOption key={code} code={code} />
+          ))}
+        </optgroup>
+      ))}
+    </PartyChoice>
   );
 }

@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from "preact";
 
-import type { Closing, FindingType, Item } from "../generated/json";
+import type { Closing, FindingType, Item, Offer } from "../generated/json";
 import type { Description } from "../sharing/things";
 import { dayMs, entryRequest, refuse, termsRequest } from "./values";
 import type { KnownTerms, TypedEntry, TypedTerms } from "./values";
@@ -54,6 +54,8 @@ export interface Task {
   readonly terms?: KnownTerms;
   /** The items that the data sets have. */
   readonly items?: readonly Item[];
+  /** The limits that the console has given for the form's fields. */
+  readonly offer?: Offer;
 }
 
 export interface Draft {
@@ -77,8 +79,10 @@ export interface Draft {
   readonly terms?: Partial<TypedTerms>;
   /** A new entry's code. */
   readonly code?: string;
-  /** The provider, the applicant or the grantee. If it is empty, the bureau acts in its own name. */
+  /** The provider, the applicant or the grantee. It may be a prefix. */
   readonly party?: string;
+  /** The full name that was typed for such a prefix. */
+  readonly partyName?: string;
   /** The day from which an amendment applies. */
   readonly effective?: string;
   /** The file that certifies a destruction, with its salted digest. */
@@ -102,7 +106,18 @@ function endOfDayMs(day: string | undefined): number {
   return new Date(`${day ?? ""}T23:59:59`).getTime() || refuse("no_deadline");
 }
 
-export function requestOf({ target, entry }: Task, draft: Draft): object {
+function partyOf(
+  offer: Offer | undefined,
+  { party = offer?.parties[0], partyName }: Draft,
+): string | undefined {
+  if (!party?.endsWith("*")) return party || undefined;
+
+  const name = partyName?.trim() ?? "";
+  const start = party.slice(0, -1);
+  return name.startsWith(start) && name !== start ? name : refuse("no_party_name");
+}
+
+export function requestOf({ target, entry, offer }: Task, draft: Draft): object {
   const { route, ...stated } = target;
 
   // The page of a finding does not show every reply and case that its record has.
@@ -112,7 +127,7 @@ export function requestOf({ target, entry }: Task, draft: Draft): object {
   const request = { ...known, text: draft.text };
   const corrections_until = draft.hasReadCorrections ? draft.corrected?.at(-1) : undefined;
   const terms = termsRequest(draft.terms ?? {});
-  const party = draft.party || undefined;
+  const party = partyOf(offer, draft);
 
   switch (route) {
     case "reply":
@@ -149,7 +164,11 @@ export function requestOf({ target, entry }: Task, draft: Draft): object {
     case "approve":
       return { ...known, terms };
     case "amend":
-      return { ...request, terms, effective_ms: draft.effective ? dayMs(draft.effective) : undefined };
+      return {
+        ...request,
+        terms,
+        effective_ms: draft.effective ? dayMs(draft.effective) : offer?.earliest_ms,
+      };
     case "answer-objection":
       return { ...request, outcome: draft.outcome ?? refuse("no_choice") };
     case "confirm-recall":

@@ -6,10 +6,11 @@ import { FORM_TEXT } from "../../text/forms";
 import { SCHEMA_TEXT } from "../../text/schema";
 import { Quoted } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
+import { dayOrMinute } from "../../ui/time";
 import type { Item } from "../generated/json";
 import { realEdits } from "./edits";
 import { Checkbox, DayField, Options, TextField } from "./inputs";
-import { PartyField } from "./party-field";
+import { ActingPartyField, GranteeField } from "./party-field";
 import type { Editing, Task } from "./task";
 import { typedTerms } from "./values";
 import type { TypedTerms } from "./values";
@@ -62,11 +63,14 @@ export function TermsFields({ task, draft, change }: Editing & { task: Task }): 
   const unlisted = (task.terms?.items ?? []).filter((code) => !listed.some((item) => item.code === code));
   const offered = [...listed, ...unlisted.map((code) => ({ code, name: "" }))];
 
+  const earliestMs = task.offer?.earliest_ms;
   const isApplication = route === "apply";
   return (
     <>
-      {isApplication && <PartyField name={field("applicant")} isOwn draft={draft} change={change} />}
-      {route === "grant" && <PartyField name={field("grantee")} draft={draft} change={change} />}
+      {isApplication && (
+        <ActingPartyField name={field("applicant")} task={task} draft={draft} change={change} />
+      )}
+      {route === "grant" && <GranteeField name={field("grantee")} draft={draft} change={change} />}
       {offered.length > 0 && (
         <ItemChoice offered={offered} chosen={typed.items} choose={(items) => edit({ items })} />
       )}
@@ -82,7 +86,7 @@ export function TermsFields({ task, draft, change }: Editing & { task: Task }): 
         {route === "amend" ? (
           <DayField
             name={text.effective}
-            hint={text.effectiveHint}
+            hint={earliestMs ? text.afterScheduledHint(dayOrMinute(earliestMs, 0)) : text.effectiveHint}
             value={draft.effective ?? ""}
             edit={(effective) => change({ effective })}
           />

@@ -92,7 +92,7 @@ export function termsRequest({
     items: items === null ? [] : items,
     purposes: purposes === undefined ? undefined : lines(purposes),
     basis,
-    from_ms: from ? dayMs(from) : undefined,
+    from_ms: from ? dayMs(from) : from === "" ? 0 : undefined,
     until_ms: until ? startOfDay(dayMs(until), 1) : until === "" ? 0 : undefined,
     quota_rows: quota === undefined ? undefined : quotaRows(quota),
     onward_allowed: isOnwardAllowed,

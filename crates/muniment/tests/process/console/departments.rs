@@ -151,6 +151,8 @@ impl Scene {
             ("floor", json!({}), Common),
             ("proposals", json!({}), Common),
             ("catalogue", json!({}), Common),
+            ("screen", json!({"texts": ["births"]}), Common),
+            ("offers", json!([{"route": "suspend", "grant": self.grant}]), Private("parties")),
             ("titles", json!({"data_sets": [DATA_SET]}), Common),
             ("data-set", json!({"data_set": DATA_SET}), Common),
             ("cases", json!({}), Common),

@@ -23,10 +23,11 @@ fn a_released_certificate_cannot_publish_whatever_role_its_staff_have() {
     let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let console = Console::start(&bureaus, "hefei");
 
-    let refused =
-        console.call("approver", "confirm", &console.prepare("approver", "publish", &publication()));
-    assert_eq!(refused.why(), "not_permitted");
-    assert_eq!(refused.json()["recorded"], "no");
+    assert_eq!(console.refusal("approver", "publish", &publication()), "not_permitted");
+
+    // Members enforce that too, whatever a console prepares.
+    let publish = "muniment --config hefei/console/contexts.toml --context console catalogue publish births --title Births";
+    bureaus.run("hefei", publish).expect_code(6);
     assert!(written(&bureaus, "hefei").is_empty());
 }
 

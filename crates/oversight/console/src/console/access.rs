@@ -60,7 +60,8 @@ const LOGGED: [&str; 26] = [
 const WRITES: [&str; 6] =
     ["/api/prepare/", "/api/confirm", "/api/discard", "/api/dismiss", "/api/export", "/api/person"];
 /// The routes that can read any number of records.
-const REPORTS: [&str; 10] = [
+const REPORTS: [&str; 11] = [
+    "/api/offers",
     "/api/reconcile",
     "/api/effectiveness",
     "/api/findings",

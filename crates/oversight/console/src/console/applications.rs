@@ -13,7 +13,7 @@ use super::terms::Terms;
 use crate::failure::{Code, Failure};
 
 /// A page offers a decision only about an application that has none.
-async fn undecided(sharing: &Sharing<'_>, leaf: u64) -> Result<Application, Failure> {
+pub(super) async fn undecided(sharing: &Sharing<'_>, leaf: u64) -> Result<Application, Failure> {
     let filter = ApplicationFilter { leaf: Some(LeafIndex(leaf)), ..ApplicationFilter::default() };
     let application = Box::pin(sharing.application(filter)).await?;
 
@@ -37,7 +37,8 @@ impl Action for Apply {
     const ROLE: Role = Role::Applicant;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let terms = self.terms.into_changes()?;
+        let sharing = console.api.sharing().await?;
+        let terms = self.terms.into_changes(sharing.now)?;
         let request = Request {
             applicant: self.applicant,
             data_sets: vec![self.data_set],
@@ -53,7 +54,6 @@ impl Action for Apply {
             return Err(Failure::refused(Code::NoPurpose, "an application needs a purpose"));
         }
 
-        let sharing = console.api.sharing().await?;
         let (draft, entries) = Box::pin(sharing.apply(request)).await?;
         check_seen(entries.iter().filter_map(|entry| last_change(&entry.dossier)), Some(self.seen))?;
         Ok(Plan::of_draft(draft, Readers::Parties))
@@ -93,8 +93,8 @@ impl Action for Approve {
     const ROLE: Role = Role::Approver;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let changes = self.terms.into_changes()?;
         let sharing = console.api.sharing().await?;
+        let changes = self.terms.into_changes(sharing.now)?;
         let application = undecided(&sharing, self.application).await?;
 
         let draft = Box::pin(sharing.approve(&application, changes)).await?;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use muniment_core::spelling;
 use muniment_core::v1::{Item, ShareClass};
+use muniment_core::{cells, spelling};
 use muniment_sharing::catalogue::Description;
 use serde::Deserialize;
 
@@ -41,6 +41,11 @@ impl TypedItem {
     fn to_item(&self) -> Result<Item, Failure> {
         let code = short_words(&self.code, ITEM_CODE_BYTES_MAX, Code::InvalidItems)?;
         let name = short_words(&self.name, ITEM_NAME_BYTES_MAX, Code::InvalidItems)?;
+
+        // A list on one line would become one item that no report ever names.
+        if code.contains(cells::SEPARATORS) {
+            return Err(Failure::refused(Code::InvalidItems, "each item needs a line of its own"));
+        }
         Ok(Item { code: spelling::text(&code).into_owned(), name, ..Item::default() })
     }
 }

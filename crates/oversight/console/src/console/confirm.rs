@@ -126,6 +126,8 @@ pub(super) async fn record(console: &Console, write: &Write) -> Result<Vec<u64>,
         Err(error) => return Err(error.into()),
     }
 
+    Box::pin(super::still_shared::ensure(console, &records, &batch.digests)).await?;
+
     let Attempt { mut leaves, errors } = Box::pin(Attempt::submit(client, &batch)).await;
     let is_certain = errors.iter().all(wrote_nothing);
     let is_final = is_certain && errors.iter().all(|error| error.class() != Class::Unavailable);

@@ -6,7 +6,7 @@ use muniment_core::follow_up::{Answer, CaseGround, ReplyNote};
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, LeafIndex, RulesVersion, UnixMillis, v1};
 use muniment_findings::reports::Selection;
-use muniment_findings::{Draft, Evaluator, FindingType, Opening, RefusalCode, Replying};
+use muniment_findings::{Draft, Evaluator, FindingType, Opening, RefusalCode, Replying, Ruling};
 use muniment_findings_cache::WithStore;
 use muniment_io::now;
 use muniment_reader::{Ledger, Source, require_rules};
@@ -19,10 +19,10 @@ use super::settings::Role;
 use crate::failure::{Code, Failure, invalid};
 
 /// The end of the year 9999. A later time has no RFC 3339 form.
-const DEADLINE_MS_MAX: u64 = 253_402_300_799_000;
+pub(super) const DEADLINE_MS_MAX: u64 = 253_402_300_799_000;
 const ANSWERS_SHOWN_MAX: usize = 10;
 
-fn finding_type(name: &str) -> Result<FindingType, Failure> {
+pub(super) fn finding_type(name: &str) -> Result<FindingType, Failure> {
     Ok(FindingType::ALL
         .into_iter()
         .find(|kind| kind.name() == name)
@@ -38,7 +38,7 @@ fn replying(console: &Console, answer: &str, text: &str, seen: Option<u64>) -> R
     Ok(Replying { bureau: console.bureau, answer, text, retract: false, seen: seen.map(LeafIndex) })
 }
 
-async fn source(console: &Console) -> Result<WithStore<Ledger<'_>>, Failure> {
+pub(super) async fn source(console: &Console) -> Result<WithStore<Ledger<'_>>, Failure> {
     require_rules(&console.api.client, RulesVersion::FOLLOW_UP).await?;
     Ok(console.api.for_writing().await?)
 }
@@ -129,6 +129,10 @@ impl Action for Reply {
         let mut plan = of_replies(&replying, drafts, readers);
         plan.notes.push((NoteCode::AcceptedOpenly, accepted_openly));
         plan.notes.push((NoteCode::Answered, Vec::from_iter(last_reply)));
+        if is_to_case && replying.answer == Answer::Accept {
+            let unestablished = Box::pin(evaluator.left_unestablished(leaf, Ruling::Accepted)).await?;
+            plan.notes.push((NoteCode::NotEstablished, unestablished));
+        }
         Ok(plan)
     }
 }
@@ -190,12 +194,43 @@ impl Action for ReplyAll {
     }
 }
 
-async fn check_supervisor(console: &Console) -> Result<(), Failure> {
+pub(super) async fn check_supervisor(console: &Console) -> Result<(), Failure> {
     let own = Box::pin(console.api.client.bureau_state(console.bureau, console.api.freshness)).await?;
-    let is_supervisor = own.roles.contains(&v1::Role::Supervisor.into());
+    let is_supervisor = own.roles.contains(&v1::Role::Supervisor.into()) && console.acts_for().is_none();
     is_supervisor
         .then_some(())
-        .ok_or_else(|| Failure::refused(Code::NotSupervisor, "this bureau is no supervisor"))
+        .ok_or_else(|| Failure::refused(Code::NotSupervisor, "only a whole supervising bureau can do this"))
+}
+
+/// Refuses a case that could decide nothing, or only what a pending one will.
+pub(super) fn check_new_case(
+    console: &Console,
+    evaluator: &Evaluator<'_>,
+    ground: &CaseGround,
+    about: &BTreeSet<LeafIndex>,
+) -> Result<(), Failure> {
+    if ground.bureau == console.bureau {
+        return Err(Failure::refused(Code::OwnCase, "no supervisor decides a case against itself"));
+    }
+
+    let mut alike = own_cases(evaluator, console.bureau, ground, about).into_iter();
+    if let Some(pending) = alike.find(|case| evaluator.ensure_case_is_open(*case).is_ok()) {
+        let what = format!("case {pending} is about the same: close it first");
+        return Err(Failure::refused(Code::CasePending, what));
+    }
+    Ok(())
+}
+
+/// Fails unless the console's bureau has opened a case.
+pub(super) fn check_opener(
+    console: &Console,
+    evaluator: &Evaluator<'_>,
+    case: LeafIndex,
+) -> Result<(), Failure> {
+    if evaluator.case(case)?.supervisor == console.bureau.0 {
+        return Ok(());
+    }
+    Err(Failure::refused(Code::NotSupervisor, "only the bureau that opened a case can close it"))
 }
 
 #[derive(Deserialize)]
@@ -236,6 +271,7 @@ impl Action for OpenCase {
         let ground =
             CaseGround { bureau: evaluator.bureaus.find(&self.against.to_string())?, kind, answer_by, text };
         check_seen(own_cases(&evaluator, console.bureau, &ground, &about), self.seen)?;
+        check_new_case(console, &evaluator, &ground, &about)?;
 
         let Opening { record, void_for, without_finding } =
             Box::pin(evaluator.opening(&ground, &about)).await?;
@@ -306,12 +342,7 @@ impl Action for CloseCase {
 
         let source = source(console).await?;
         let mut evaluator = source.evaluator().await?;
-        if evaluator.case(case)?.supervisor != console.bureau.0 {
-            return Err(Failure::refused(
-                Code::NotSupervisor,
-                "only the bureau that opened a case can close it",
-            ));
-        }
+        check_opener(console, &evaluator, case)?;
 
         // Later replies do not count, or the accused could keep the case open.
         let opened = evaluator.case(case)?;
@@ -325,12 +356,17 @@ impl Action for CloseCase {
         let retracted = Vec::from_iter(evaluator.reviewed_by(case).filter(|_| outcome != v1::Result::Upheld));
         let answers =
             evaluator.case(case)?.replies.iter().rev().take(ANSWERS_SHOWN_MAX).rev().map(|reply| reply.leaf);
-        let notes = vec![
+        let mut notes = vec![
             (NoteCode::CaseAnswered, answers.collect()),
             (NoteCode::OwnParty, evaluator.case(case)?.effect.void_for.clone()),
             (NoteCode::Retracts, retracted),
             (NoteCode::Uncovered, uncovered),
         ];
+
+        if outcome == v1::Result::Upheld {
+            let unestablished = Box::pin(evaluator.left_unestablished(case, Ruling::Upheld)).await?;
+            notes.push((NoteCode::NotEstablished, unestablished));
+        }
 
         Ok(Plan { records: vec![record], covers: 1, readers: Readers::Case, notes, warnings: Vec::new() })
     }

@@ -14,7 +14,7 @@ use super::terms::Terms;
 use crate::failure::{Code, Failure};
 
 /// The grant, if the bureau may change it.
-async fn own_grant(console: &Console, sharing: &Sharing<'_>, leaf: u64) -> Result<Grant, Failure> {
+pub(super) async fn own_grant(console: &Console, sharing: &Sharing<'_>, leaf: u64) -> Result<Grant, Failure> {
     let filter = GrantFilter { leaf: Some(LeafIndex(leaf)), ..GrantFilter::default() };
     let grant = sharing.grants(filter).await?.pop();
 
@@ -61,8 +61,8 @@ impl Action for Give {
     const ROLE: Role = Role::Approver;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let changes = self.terms.into_changes()?;
         let sharing = console.api.sharing().await?;
+        let changes = self.terms.into_changes(sharing.now)?;
         let entry = sharing.entry(&self.data_set, None).await?;
         check_seen(last_change(&entry.dossier), Some(self.seen))?;
 
@@ -87,10 +87,10 @@ impl Action for Amend {
     const ROLE: Role = Role::Approver;
 
     async fn plan(self, console: &Console) -> Result<Plan, Failure> {
-        let changes = self.terms.into_changes()?;
+        let sharing = console.api.sharing().await?;
+        let changes = self.terms.into_changes(sharing.now)?;
         let reason = words(&self.text, true)?;
 
-        let sharing = console.api.sharing().await?;
         let grant = own_grant(console, &sharing, self.grant).await?;
         check_seen(last_change(&grant.dossier), Some(self.seen))?;
 

@@ -74,6 +74,7 @@ pub(super) enum NoteCode {
     Answered,
     CaseAnswered,
     LeftOut,
+    NotEstablished,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,6 +124,7 @@ async fn prepare<A: Action>(
 ) -> Result<Response, Failure> {
     staff.need(A::ROLE)?;
     let action: A = serde_json::from_slice(&body).map_err(invalid)?;
+    console.ensure_certificate_allows(A::ROLE)?;
 
     // Whatever changes during the plan's reads, or later, counts as unseen.
     let read_point = ReadPoint::read(&console.api.client, console.api.freshness).await?;

@@ -106,6 +106,18 @@ impl Sharing<'_> {
         Ok((self.draft(Body::SharingApplied(terms)), entries))
     }
 
+    /// The names and the prefixes in which the caller may apply for an entry's data set.
+    ///
+    /// # Errors
+    /// If the data is not shared.
+    pub fn applicants_for(&self, entry: &Entry) -> Result<Vec<String>> {
+        ensure_shared(entry)?;
+
+        let mut applicants = self.acting_parties()?;
+        applicants.retain(|applicant| !self.is_same_party(&entry.current.provider, applicant));
+        Ok(applicants)
+    }
+
     /// Drafts a grant with an application's terms, apart from some changes.
     ///
     /// It starts no earlier than now, unless the changes say so. Otherwise every approval would also allow what

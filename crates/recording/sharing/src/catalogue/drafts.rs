@@ -141,7 +141,8 @@ impl Sharing<'_> {
         Ok(if entry.is_confidential() { draft.following(self, records(&entry.dossier)) } else { draft })
     }
 
-    fn ensure_changeable(&self, entry: &Entry) -> Result<()> {
+    /// Fails unless the caller may update or withdraw an entry.
+    pub fn ensure_changeable(&self, entry: &Entry) -> Result<()> {
         let data_set = &entry.current.data_set;
         self.ensure_acts_as(
             entry.dossier.provider_bureau,

@@ -197,7 +197,7 @@ pub(crate) fn full_codes(typed: &str) -> Result<Vec<String>> {
 }
 
 /// Fails if every use of the data set would be flagged.
-pub(crate) fn ensure_shared(entry: &Entry) -> Result<()> {
+pub fn ensure_shared(entry: &Entry) -> Result<()> {
     let data_set = &entry.current.data_set;
 
     match entry.state() {

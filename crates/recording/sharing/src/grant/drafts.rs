@@ -72,7 +72,7 @@ impl Sharing<'_> {
     /// Drafts the next version of a grant's terms, which applies from `effective` or else from now.
     ///
     /// # Errors
-    /// If the grant is not the caller's to change, a change is invalid, or nothing would change.
+    /// If the grant is not the caller's to change, a change is invalid, or it would change nothing or never apply.
     pub async fn amend(
         &self,
         grant: &Grant,
@@ -99,6 +99,8 @@ impl Sharing<'_> {
             );
         }
 
+        let schedule_warnings = check_schedule(grant, &terms, effective)?;
+
         let start = |terms: &AuthorisationGranted| terms.valid.map_or(0, |valid| valid.from_ms);
         if start(&terms) < start(newest) && start(&terms) < effective.0 && effective >= grant.now {
             return Err(Invalid.because(
@@ -117,6 +119,7 @@ impl Sharing<'_> {
 
         let mut draft =
             self.draft(Body::AuthorisationAmended(amendment)).following(self, records(&grant.dossier));
+        draft.warnings.extend(schedule_warnings);
         if effective < grant.now {
             draft.warnings.push(Warning::coded(WarningCode::Backdated, BACKDATED));
         }
@@ -154,6 +157,12 @@ impl Sharing<'_> {
         self.draft_step(grant, (step, effective), reason, &Vec::from_iter(&parallel))
     }
 
+    /// Fails unless the caller may take a step with a grant, from `effective` or else from now.
+    pub fn ensure_step(&self, grant: &Grant, step: Step, effective: Option<UnixMillis>) -> Result<()> {
+        self.ensure_grantor(grant)?;
+        ensure_possible(grant, step, effective.map_or(grant.now, |time| time.max(grant.now)))
+    }
+
     /// `parallel` are the grants that give the same grantee any of the same data sets.
     pub(crate) fn draft_step(
         &self,
@@ -162,8 +171,7 @@ impl Sharing<'_> {
         reason: String,
         parallel: &[&Grant],
     ) -> Result<Draft> {
-        self.ensure_grantor(grant)?;
-        ensure_possible(grant, step, effective.map_or(grant.now, |time| time.max(grant.now)))?;
+        self.ensure_step(grant, step, effective)?;
 
         // With 0, a clock that runs ahead cannot delay it.
         let effective_ms = effective.map_or(0, |time| time.0);
@@ -261,6 +269,45 @@ const BACKDATED: &str =
     "it starts in the past. Any earlier use that it covers counts as your bureau's late paperwork";
 const FIRST_QUOTA: &str =
     "this is the grant's first quota, so counting restarts at 0. The rows used so far are not taken from it";
+
+/// Refuses scheduled terms that would never apply, and says what a schedule does to the time until then.
+fn check_schedule(
+    grant: &Grant,
+    terms: &AuthorisationGranted,
+    effective: UnixMillis,
+) -> Result<Vec<Warning>> {
+    if effective <= grant.now {
+        return Ok(Vec::new());
+    }
+
+    let end_of = |terms: &AuthorisationGranted| {
+        terms.valid.filter(|valid| valid.to_ms != 0).map(|valid| UnixMillis(valid.to_ms))
+    };
+    let end = end_of(terms).into_iter().chain(grant.authorisation.revoked_from).min();
+    if let Some(end) = end.filter(|end| *end <= effective) {
+        return Err(Conflict.coded(
+            RefusalCode::AfterEnd,
+            format!(
+                "grant {} would end {}, so an amendment from {} would never apply: give an earlier --at",
+                grant.leaf(),
+                time(end),
+                time(effective)
+            ),
+        ));
+    }
+
+    let blocking = format!(
+        "no other amendment can take effect before {}. Until then, the grant can only be suspended or revoked",
+        time(effective)
+    );
+    let mut warnings = vec![Warning::coded(WarningCode::Scheduled, blocking)];
+
+    if let Some(end) = end_of(grant.newest_terms()).filter(|end| *end < effective) {
+        let gap = format!("the grant covers no use from {} until this takes effect", time(end));
+        warnings.push(Warning::coded(WarningCode::Gap, gap));
+    }
+    Ok(warnings)
+}
 
 /// Whether new terms would add nothing to a grant.
 fn is_repeated_by(known: &Grant, terms: &AuthorisationGranted) -> bool {

@@ -8,7 +8,7 @@ use muniment_core::v1::{AuthorisationGranted, Period};
 use muniment_reader::words::time;
 
 use crate::RefusalKind::Invalid;
-use crate::catalogue::{ensure_shared, item_codes};
+use crate::catalogue::{Entry, ensure_shared, item_codes};
 use crate::limits::{DATA_SETS_MAX, distinct};
 use crate::names::codes;
 use crate::{RefusalCode, Result, Sharing};
@@ -39,6 +39,13 @@ pub struct Changes {
 }
 
 impl Sharing<'_> {
+    /// Fails unless the caller may grant an entry's data set.
+    pub fn ensure_grantable(&self, entry: &Entry) -> Result<()> {
+        let action = format!("grant {}", entry.current.data_set);
+        self.ensure_acts_as(entry.dossier.provider_bureau, &entry.current.provider, &action)?;
+        ensure_shared(entry)
+    }
+
     /// Terms without a grantor get the provider of their data sets.
     pub(crate) async fn change_terms(
         &self,
@@ -50,12 +57,7 @@ impl Sharing<'_> {
         let entries = self.entries_of(&terms.data_sets).await?;
         for entry in &entries {
             let data_set = &entry.current.data_set;
-            self.ensure_acts_as(
-                entry.dossier.provider_bureau,
-                &entry.current.provider,
-                &format!("grant {data_set}"),
-            )?;
-            ensure_shared(entry)?;
+            self.ensure_grantable(entry)?;
 
             if terms.grantor.is_empty() {
                 terms.grantor.clone_from(&entry.current.provider);
