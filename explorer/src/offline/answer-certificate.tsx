@@ -84,6 +84,7 @@ export function AnswerCertificate({
       <Frame circumstances={circumstances} additions={additions} isDense={spare < 0}>
         <ProvenComplete treeSize={answer.checkpoint.size} signers={answer.signers} leaves={leaves}>
           <p>
+            {text.byFirstValues}{" "}
             <Fill
               text={text.answerMeaning}
               values={{ time: <Time ms={checkpointMs(answer.checkpoint)} /> }}

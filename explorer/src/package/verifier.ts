@@ -2,7 +2,14 @@
 
 import { sha256 } from "@noble/hashes/sha2.js";
 
-import { correctionsAmong, inEffect, readAnswerFile, toHex, verifyReceipt } from "../verifier";
+import {
+  correctionsAmong,
+  inEffect,
+  matchesCorrected,
+  readAnswerFile,
+  toHex,
+  verifyReceipt,
+} from "../verifier";
 import type {
   AnswerVerifier,
   Correction,
@@ -152,7 +159,8 @@ export class Package {
       if ((this.notes.get(checkpoint.size) ?? note) !== note) fail("otherNote", entry.path);
       this.notes.set(checkpoint.size, note);
       this.checkSigners(checkpoint, entry.path);
-      this.addRecord({ ...leaf, size: checkpoint.size, isMatch: matches.delete(leaf.index) });
+      const isInAnswer = matches.delete(leaf.index);
+      this.addRecord({ ...leaf, size: checkpoint.size, isInAnswer, isMatch: isInAnswer });
     }
     for (const index of matches.keys()) fail("missingMatch", entryOf("receipt", index).path);
   }
@@ -167,7 +175,7 @@ export class Package {
     this.records.set(row.index, row);
   }
 
-  /** Finds each record's corrections, and notes the parties and data sets that they bring in. */
+  /** Finds each record's corrections. Notes the parties and data sets that they bring in, and which records then match. */
   private applyCorrections(): void {
     const rows = [...this.records.values()];
     const correctionsOf = correctionsAmong(rows);
@@ -175,12 +183,19 @@ export class Package {
     for (const row of rows) {
       const corrections = correctionsOf(row);
       if (corrections.length > 0) this.correctionsByLeaf.set(row.index, corrections);
+      this.records.set(row.index, { ...row, isMatch: this.isMatch(row, corrections) });
 
       const corrected = inEffect(row, corrections);
       if (corrected === row) continue;
       this.catalogue.add(corrected);
       this.addNames(namesIn(corrected.record));
     }
+  }
+
+  /** The question is only about the leaves that its answer covers. */
+  private isMatch(row: Row, corrections: readonly Correction[]): boolean {
+    if (!this.answer || row.index >= this.answer.checkpoint.size) return false;
+    return matchesCorrected(this.answer.question, row, corrections, row.isInAnswer);
   }
 
   private addNames({ providers, consumers, dataSets }: RecordNames): void {

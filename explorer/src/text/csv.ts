@@ -10,8 +10,6 @@ export const CSV_TEXT = table(
     occurredUntil: "Stated time, until",
     meanings: "Meaning of the flags",
     withheld: "Content withheld",
-    correction: (field: string, value: string, record: bigint | number) =>
-      `${field}: ${value} (record ${record})`,
     correctionFrom: (field: string, was: string, value: string, record: number) =>
       `${field}: ${value} instead of ${was} (record ${record})`,
     incomplete: "NOT COMPLETE. ",
@@ -25,7 +23,6 @@ export const CSV_TEXT = table(
     occurredUntil: "所报时间止",
     meanings: "异常说明",
     withheld: "未提供正文",
-    correction: (field, value, record) => `${field}更正为 ${value}（记录 ${record}）`,
     correctionFrom: (field, was, value, record) => `${field}由 ${was} 更正为 ${value}（记录 ${record}）`,
     incomplete: "本文件不完整。",
     cut: (status, count) => `状态为“${status}”的交换仅列出最近 ${grouped(count)} 次。请缩短时间范围。`,

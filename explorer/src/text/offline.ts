@@ -59,6 +59,7 @@ export const OFFLINE_TEXT = table(
     seeAnnex: "The list is on the following pages.",
     annexOption: "Print the records on further pages",
     annex: "Records of the certificate",
+    byFirstValues: "Matches are by first values, without corrections.",
     addCorrections: "Add receipts of corrections",
     noCorrections: "Later corrections are not covered: the ledger may have some.",
     someCorrections: (count: number) =>
@@ -134,6 +135,7 @@ export const OFFLINE_TEXT = table(
     seeAnnex: "记录清单见附页。",
     annexOption: "以附页打印记录清单",
     annex: "验证证明附页：记录清单",
+    byFirstValues: "是否匹配以更正前的内容为准。",
     addCorrections: "添加更正的存证凭证",
     noCorrections: "本证明不涵盖此后的更正，账本中可能存在更正记录。",
     someCorrections: (count) =>

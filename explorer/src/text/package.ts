@@ -26,7 +26,12 @@ export const PACKAGE_TEXT = table(
     valid: "The package is verified",
     meaning: "The ledger named below contains these records, unchanged, under its members’ signatures.",
     stampsNotChecked: "The time stamps were not checked.",
-    complete: (count: number) => `Proven complete: ${counted(count, "matching record")}.`,
+    matches: (count: number) => `${counted(count, "matching record")}, with the corrections in this package.`,
+    reselected: (gained: number, lost: number) =>
+      `Included: ${grouped(gained)} only after correction. Left out: ${grouped(lost)} only before correction.`,
+    firstFlags: "Flags are those of the first values. Corrected values are not judged again here.",
+    signed: (count: number) =>
+      `A quorum signed the matches by first values, without corrections: ${counted(count, "record")}.`,
     noQuestion: "The package has no question. Nothing proves that its selection of records is complete.",
     counts: {
       all: "Records",
@@ -87,6 +92,8 @@ export const PACKAGE_TEXT = table(
     spans: "“Span”: the record states a span of time, of which the table shows the start.",
     statement: "Submitter and statement",
     remark: {
+      gained: "matches after correction",
+      lost: "matched only before correction",
       related: "added, not a match",
       withheld: "content withheld",
       imprecise: "span",
@@ -125,7 +132,11 @@ export const PACKAGE_TEXT = table(
     valid: "证据包验证通过",
     meaning: "下列账本包含这些记录，记录未经改动，并已由账本成员签名确认。",
     stampsNotChecked: "时间戳未经核验。",
-    complete: (count) => `已证明完整：符合条件的记录共 ${grouped(count)} 条。`,
+    matches: (count) => `按本证据包中的更正计，符合条件的记录共 ${grouped(count)} 条。`,
+    reselected: (gained, lost) =>
+      `其中 ${grouped(gained)} 条更正后才符合；另有 ${grouped(lost)} 条仅在更正前符合，不计在内。`,
+    firstFlags: "标记以入账时为准，未按更正后的内容重新判定。",
+    signed: (count) => `法定数量的成员签名确认的是按更正前内容的查询结果，共 ${grouped(count)} 条。`,
     noQuestion: "证据包不含查询条件，无法证明所选记录没有遗漏。",
     counts: {
       all: "记录总数",
@@ -175,6 +186,8 @@ export const PACKAGE_TEXT = table(
     spans: "“时段”：记录所报的是一个时段，表中为其起点。",
     statement: "提交单位及其陈述",
     remark: {
+      gained: "更正后符合条件",
+      lost: "仅更正前符合条件",
       related: "附加，非查询结果",
       withheld: "未提供正文",
       imprecise: "时段",

@@ -5,6 +5,7 @@ import { flagCodes } from "../verifier";
 import type { Leaf } from "../verifier";
 import { KindOrAct } from "./act";
 import { CorrectionNotes } from "./correction-notes";
+import { useInEffect } from "./corrections";
 import { BodyRows } from "./fields";
 import { FlagCodes } from "./flags";
 import { Bureau, Reference, Time } from "./inline";
@@ -14,6 +15,11 @@ import { Sentence } from "./sentence";
 import { Unproven } from "./status";
 import { Table } from "./table";
 import type { Column } from "./table";
+
+/** The start of a record's claimed time, with its corrections. */
+export function OccurredAt({ leaf }: { leaf: Leaf }): JSX.Element {
+  return <Time ms={useInEffect(leaf).stub.occurredAtMs} />;
+}
 
 export function LeafTable({
   leaves,
@@ -36,7 +42,7 @@ export function LeafTable({
     },
     {
       name: byAcceptance ? text.accepted : text.occurred,
-      cell: ({ stub }) => <Time ms={byAcceptance ? stub.acceptedAtMs : stub.occurredAtMs} />,
+      cell: (leaf) => (byAcceptance ? <Time ms={leaf.stub.acceptedAtMs} /> : <OccurredAt leaf={leaf} />),
     },
     { name: text.kind, cell: (leaf) => <KindOrAct leaf={leaf} /> },
     {

@@ -4,10 +4,11 @@ import type { JSX } from "preact";
 
 import { COMMON_TEXT } from "../text/common";
 import { occurredUntilMs, reservationOf } from "../verifier";
-import type { VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
+import type { Leaf, VerifiedCheckpoint, VerifiedReceipt } from "../verifier";
 import { KindOrAct } from "./act";
+import { useInEffect } from "./corrections";
 import { FlagCodes, FlagList } from "./flags";
-import { Bureau, Members, Period, Time } from "./inline";
+import { Bureau, Fill, Members, Period, Time } from "./inline";
 import { Fact, Facts } from "./layout";
 import { LicenceCaveat } from "./licence-caveat";
 import { useText } from "./preferences";
@@ -22,9 +23,15 @@ export function checkpointMs({ existedNoLaterThanS }: VerifiedCheckpoint): bigin
   return existedNoLaterThanS * 1000n + 999n;
 }
 
+function claimedTime({ stub, record }: Leaf): JSX.Element {
+  if (!stub.imprecise) return <Time ms={stub.occurredAtMs} />;
+  return <Period fromMs={stub.occurredAtMs} toMs={record ? occurredUntilMs(record) : 0n} />;
+}
+
 export function ReceiptFacts({ receipt: { leaf, checkpoint } }: Props): JSX.Element {
   const text = useText(COMMON_TEXT);
-  const { stub, record } = leaf;
+  const current = useInEffect(leaf);
+  const { stub } = leaf;
   const { quorum, members } = checkpoint.members;
   return (
     <Facts>
@@ -35,10 +42,10 @@ export function ReceiptFacts({ receipt: { leaf, checkpoint } }: Props): JSX.Elem
         <Bureau number={stub.submitter} />
       </Fact>
       <Fact name={text.occurred}>
-        {stub.imprecise ? (
-          <Period fromMs={stub.occurredAtMs} toMs={record ? occurredUntilMs(record) : 0n} />
+        {current.stub.occurredAtMs === stub.occurredAtMs ? (
+          claimedTime(leaf)
         ) : (
-          <Time ms={stub.occurredAtMs} />
+          <Fill text={text.correctedValue} values={{ was: claimedTime(leaf), value: claimedTime(current) }} />
         )}
       </Fact>
       <Fact name={text.accepted}>

@@ -15,7 +15,7 @@ import { checkLeaf, rawLeaf } from "./leaf";
 import type { Leaf } from "./leaf";
 import type { Member } from "./members";
 import { proveLeaves } from "./page";
-import { matcher, questionDigest } from "./question";
+import { matchStep, questionDigest } from "./question";
 import { digest, labelled } from "./suite";
 import type { Trust } from "./trust";
 
@@ -82,7 +82,7 @@ export class AnswerVerifier {
     /** Whether pages need no signatures. Each record is still proven, but not that none is missing. */
     readonly unproven: boolean,
   ) {
-    this.checkMatch = matcher(question);
+    this.checkMatch = matchStep(question);
   }
 
   /** Verifies the head's checkpoint. */

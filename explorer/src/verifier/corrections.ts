@@ -3,12 +3,14 @@
 import { create, toBinary } from "@bufbuild/protobuf";
 import { sha256 } from "@noble/hashes/sha2.js";
 
+import type { Question } from "../gen/muniment/v1/answer_pb";
 import { RecordSchema } from "../gen/muniment/v1/record_pb";
 import { toHex } from "./bytes";
 import { fieldAt, isLeafField, withValue } from "./corrected-value";
 import { flagCodes } from "./flags";
 import { EXCHANGE_SIDES, KIND_NAMES, kinds } from "./kinds";
 import type { Leaf } from "./leaf";
+import { matcher } from "./question";
 
 /** The kinds whose corrected values replace the stated ones. A corrected grant or licence stays in force as it was. */
 const REPORTS = kinds(
@@ -77,9 +79,9 @@ export function correctionsOf(target: Leaf, stated: readonly Stated[]): Correcti
   return all.map((each) => ({ ...each, isReplaced: latest.get(each.field) !== each.index }));
 }
 
-/** A report with its corrections, or any other record as it is. */
-export function inEffect(leaf: Leaf, corrections: readonly Correction[]): Leaf {
-  if (!leaf.record || !REPORTS.has(leaf.stub.kind) || corrections.length === 0) return leaf;
+/** A record of any kind with its corrections. `undefined` if it has none, or is withheld. */
+function corrected(leaf: Leaf, corrections: readonly Correction[]): Leaf | undefined {
+  if (!leaf.record || corrections.length === 0) return undefined;
 
   let record = leaf.record;
   for (const { field, value } of corrections) {
@@ -87,6 +89,28 @@ export function inEffect(leaf: Leaf, corrections: readonly Correction[]): Leaf {
     if (named) record = withValue(record, named, value);
   }
   return { ...leaf, record, stub: { ...leaf.stub, occurredAtMs: record.occurredAt?.fromMs ?? 0n } };
+}
+
+/** A report with its corrections, or any other record as it is. */
+export function inEffect(leaf: Leaf, corrections: readonly Correction[]): Leaf {
+  return REPORTS.has(leaf.stub.kind) ? (corrected(leaf, corrections) ?? leaf) : leaf;
+}
+
+/**
+ * Whether a search lists a record, as `Corrections::matches` in `muniment-reader` decides it. `isInAnswer` says
+ * whether the members, who know only its first values, give it for the question.
+ */
+export function matchesCorrected(
+  question: Question,
+  leaf: Leaf,
+  corrections: readonly Correction[],
+  isInAnswer: boolean,
+): boolean {
+  const current = corrected(leaf, corrections);
+  if (!current) return isInAnswer;
+
+  const firstValuesStillMatch = isInAnswer && !REPORTS.has(leaf.stub.kind);
+  return firstValuesStillMatch || matcher(question)(current);
 }
 
 /**
@@ -119,9 +143,9 @@ export function correctionsAmong(leaves: readonly Leaf[]): Corrections {
     const copies = equals?.filter(({ index }) => index > original.index) ?? [];
     const all = [...new Set([original, ...copies].map(({ index }) => index))].flatMap(direct);
     // The loop also visits what it appends, and so follows chains of any length.
-    for (const corrected of original.record?.body.case === "corrected" ? [] : all) {
-      for (const next of direct(corrected.index)) {
-        if (/^(corrected\.)?value$/.test(next.field)) all.push({ ...next, field: corrected.field });
+    for (const parent of original.record?.body.case === "corrected" ? [] : all) {
+      for (const next of direct(parent.index)) {
+        if (/^(corrected\.)?value$/.test(next.field)) all.push({ ...next, field: parent.field });
         else if (hasField(original, next.field)) all.push(next);
       }
     }

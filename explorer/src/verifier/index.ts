@@ -55,7 +55,8 @@ export { caseIn, replyIn, statedCase, statedReply } from "./follow-up";
 export { KIND_NAMES } from "./kinds";
 export { actOf, consentOf, type Act, type Consent } from "./act";
 export { effectiveMs, partiesOf, reservationOf, type Reservation } from "./meaning";
-export { correctionsAmong, correctionsOf, inEffect, type Correction, type Corrections } from "./corrections";
+export { correctionsAmong, correctionsOf, inEffect, matchesCorrected } from "./corrections";
+export type { Correction, Corrections } from "./corrections";
 export { correctedValue, fieldAt, statedValue, type NamedField } from "./corrected-value";
 export { equal, toBase64, toHex } from "./bytes";
 

@@ -41,24 +41,35 @@ function overlaps(period: Period | undefined, fromMs: bigint, untilMs: bigint): 
   return !period || (period.fromMs < untilMs && (period.toMs === 0n || fromMs < period.toMs));
 }
 
-/** Returns the step `match` for one question. */
-export function matcher(question: Question): (leaf: Leaf) => void {
+/** Returns a test of whether one version of a record meets a question's conditions. */
+export function matcher(question: Question): (leaf: Leaf) => boolean {
   const { flagsAny, kinds, submitters, accepted, occurred } = question;
   const wanted = wantedTerms(question);
-  return ({ index, stub, form, record }) => {
-    if (form === "withheld" && (wanted.length > 0 || occurred)) {
-      tampered(`leaf ${index} is withheld, but only its record could show that it matches`);
-    }
+
+  return ({ stub, record }) => {
     const terms = record && wanted.length > 0 ? termsOfRecord(record) : [];
     const has = ({ field, value }: Term): boolean =>
       terms.some((term) => term.field === field && equal(term.value, value));
-    const matches =
+    return (
       wanted.every((list) => list.some(has)) &&
       (flagsAny === 0n || (flagsAny & stub.verdict) !== 0n) &&
       (kinds.length === 0 || kinds.includes(stub.kind)) &&
       (submitters.length === 0 || submitters.includes(stub.submitter)) &&
       overlaps(accepted, stub.acceptedAtMs, stub.acceptedAtMs + 1n) &&
-      overlaps(occurred, stub.occurredAtMs, record ? occurredUntilMs(record) : stub.occurredAtMs + 1n);
-    if (!matches) tampered(`leaf ${index} does not match the question`);
+      overlaps(occurred, stub.occurredAtMs, record ? occurredUntilMs(record) : stub.occurredAtMs + 1n)
+    );
+  };
+}
+
+/** Returns the step `match` for one question. */
+export function matchStep(question: Question): (leaf: Leaf) => void {
+  const needsRecords = wantedTerms(question).length > 0 || question.occurred !== undefined;
+  const matches = matcher(question);
+
+  return (leaf) => {
+    if (leaf.form === "withheld" && needsRecords) {
+      tampered(`leaf ${leaf.index} is withheld, but only its record could show that it matches`);
+    }
+    if (!matches(leaf)) tampered(`leaf ${leaf.index} does not match the question`);
   };
 }

@@ -37,7 +37,12 @@ test("only a submitter's own corrections appear: on each page, in CSV and in cer
     await expect(page.locator(".correction", { hasText: "Rows" })).toHaveText(notes);
   }
   const { rows } = await downloadCsv(page, "Download as CSV");
-  expect(rows).toMatchObject([{ Rows: "40", Corrections: "Rows: 5 (record 4)" }]);
+  const changes = [
+    "Rows: 41 instead of 40 (record 1)",
+    "Rows: 4 instead of 41 (record 2)",
+    "Rows: 5 instead of 4 (record 4)",
+  ];
+  expect(rows).toMatchObject([{ Rows: "5", Corrections: changes.join("; ") }]);
   await open("search?run=1", bozhou);
   const answer = await download(page, "Download the evidence file");
   await open("reconciliation", bozhou);

@@ -81,7 +81,10 @@ test("a package gets a certificate in both languages, and fails as in `muniment 
 
   await idField.fill(id.toUpperCase().replace(/.{16}/g, "$& \n"));
   await expect(certificate).toContainText("The package is verified · 3 records");
-  await expect(certificate).toContainText("Proven complete: 2 matching records.");
+  await expect(certificate).toContainText("2 matching records, with the corrections in this package.");
+  await expect(certificate).toContainText(
+    "A quorum signed the matches by first values, without corrections: 2 records.",
+  );
   await expect(fact(certificate, "Ledger ID")).toHaveText(id);
   await expect(fact(certificate, "Submitted by")).toHaveText(NAME);
   await expect(card(page, "Names and their codes").getByRole("row", { name: NAME })).toContainText("hefei");

@@ -208,24 +208,33 @@ impl Corrections {
         with_corrections(found, self.of(found))
     }
 
-    /// The version of a record by which it is selected and sorted: for a report, that with its corrections.
+    /// A record of any kind with its corrections, also in its stub's time. `None` if it has none, or is withheld.
     #[must_use]
-    pub fn in_effect<'a>(&self, found: &'a LedgerRecord) -> Cow<'a, LedgerRecord> {
-        if !is_report(found) || self.of(found).next().is_none() {
-            return Cow::Borrowed(found);
-        }
-        let Some(record) = self.current(found) else { return Cow::Borrowed(found) };
+    pub fn corrected(&self, found: &LedgerRecord) -> Option<LedgerRecord> {
+        self.of(found).next()?;
+        let record = self.current(found)?;
 
         let occurred_at = UnixMillis(record.occurred_at.unwrap_or_default().from_ms);
         let stub = Stub { occurred_at, ..found.stub };
-        Cow::Owned(LedgerRecord { stub, record: Some(record), ..found.clone() })
+        Some(LedgerRecord { stub, record: Some(record), ..found.clone() })
     }
 
-    /// Whether a record of an answer to one of some questions matches none of them after correction.
+    /// The version of a record that every output shows and sorts by: for a report, that with its corrections.
     #[must_use]
-    pub fn is_corrected_away(&self, questions: &[Question], found: &LedgerRecord) -> bool {
-        let Cow::Owned(corrected) = self.in_effect(found) else { return false };
-        !questions.iter().any(|question| question.matches(&corrected.stub, corrected.record.as_ref()))
+    pub fn in_effect<'a>(&self, found: &'a LedgerRecord) -> Cow<'a, LedgerRecord> {
+        let corrected = is_report(found).then(|| self.corrected(found)).flatten();
+        corrected.map_or(Cow::Borrowed(found), Cow::Owned)
+    }
+
+    /// Whether a search lists a record. `is_in_answer` says whether the members, who know only its first values, give it
+    /// for one of the search's questions. `matchesCorrected` in the explorer's verifier must decide the same.
+    #[must_use]
+    pub fn matches(&self, questions: &[Question], found: &LedgerRecord, is_in_answer: bool) -> bool {
+        let Some(corrected) = self.corrected(found) else { return is_in_answer };
+
+        let first_values_still_match = is_in_answer && !is_report(found);
+        first_values_still_match
+            || questions.iter().any(|question| question.matches(&corrected.stub, corrected.record.as_ref()))
     }
 
     /// The leaf of the latest correction of one of a record's fields.

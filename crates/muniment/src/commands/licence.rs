@@ -156,9 +156,8 @@ async fn select(
     if let Some(evaluator) = &mut evaluator {
         let kinds = vec![Kind::LicenceUsed.number().into()];
         let uses = Question { licences: spellings.to_vec(), kinds, ..Question::default() };
-        found.extend(
-            evaluator.corrected_matches(&[uses]).await?.into_iter().map(|record| (record.leaf, record)),
-        );
+        let gained = evaluator.corrected_matches(&evaluator.unexpired(&uses)).await?;
+        found.extend(gained.into_iter().map(|record| (record.leaf, record)));
     }
 
     let no_corrections = Corrections::default();

@@ -74,7 +74,7 @@ impl Listing {
         self.add(sort_key(&corrections.in_effect(record), is_by_time), record)
     }
 
-    /// Turns the answer to some questions into the records that match them with their corrected values.
+    /// Turns the members' answer to some questions into the records that match them with their corrected values.
     pub(super) async fn apply_corrections(
         &mut self,
         evaluator: &mut Evaluator<'_>,
@@ -92,7 +92,7 @@ impl Listing {
         self.each(|record| {
             let stated_key = sort_key(record, is_by_time);
             let corrected_key = sort_key(&corrections.in_effect(record), is_by_time);
-            if corrections.is_corrected_away(questions, record) {
+            if !corrections.matches(questions, record, true) {
                 lost.push(record.clone());
             } else if stated_key != corrected_key {
                 moved.push((stated_key, corrected_key));
@@ -126,10 +126,7 @@ impl Listing {
 
     fn add(&mut self, key: (u64, u64), record: &LedgerRecord) -> Result<()> {
         let bytes = Spooled::from(record).encode_to_vec();
-        self.file
-            .get_mut()
-            .write_all(&bytes)
-            .on_file("buffer the results in a temporary file (see TMPDIR)")?;
+        self.append(&bytes).on_file("buffer the results in a temporary file (see TMPDIR)")?;
 
         let is_proven = record.included_in.is_some();
         self.records.insert(
@@ -138,6 +135,14 @@ impl Listing {
         );
         self.end += bytes.len() as u64;
         Ok(())
+    }
+
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        let file = self.file.get_mut();
+
+        // A read leaves the position behind the record that it has read.
+        file.seek(SeekFrom::Start(self.end))?;
+        file.write_all(bytes)
     }
 
     pub(super) fn len(&self) -> usize {
@@ -211,6 +216,9 @@ struct ListedJson {
     record: view::RecordJson,
     #[serde(skip_serializing_if = "Option::is_none")]
     corrections: Option<Vec<Corrected>>,
+    /// A corrected report with its corrected values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    current: Option<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
     view: Option<Value>,
 }
@@ -272,8 +280,17 @@ impl Printer<'_, '_> {
         [corrected.iter().map(Corrected::to_string).collect(), meaning].map(|all: Vec<String>| all.join("; "))
     }
 
+    /// A report with the corrections that are known. Any other record is borrowed.
+    fn in_effect<'r>(&self, record: &'r LedgerRecord) -> Cow<'r, LedgerRecord> {
+        match self.beside {
+            Beside::Nothing => Cow::Borrowed(record),
+            Beside::Corrections(corrections) => corrections.in_effect(record),
+            Beside::View(evaluator) => evaluator.borrow().corrections().in_effect(record),
+        }
+    }
+
     fn cells(&self, record: &LedgerRecord) -> Vec<String> {
-        let mut cells = view::cells(record, self.bureaus);
+        let mut cells = view::cells(&self.in_effect(record), self.bureaus);
         let [corrected, meaning] = self.remarks(record);
 
         if let Some(what) = cells.last_mut() {
@@ -283,27 +300,25 @@ impl Printer<'_, '_> {
         cells
     }
 
-    /// People filter and add up a sheet's columns, so those have a report's corrected values.
     fn row(&self, record: &LedgerRecord) -> anyhow::Result<sheet::Row> {
         let remarks = ["corrections", "findings"].map(str::to_owned).into_iter().zip(self.remarks(record));
 
-        let in_effect = match self.beside {
-            Beside::Nothing => Cow::Borrowed(record),
-            Beside::Corrections(corrections) => corrections.in_effect(record),
-            Beside::View(evaluator) => evaluator.borrow().corrections().in_effect(record),
-        };
-
-        let mut row = sheet::row(&in_effect, self.bureaus)?;
+        let mut row = sheet::row(&self.in_effect(record), self.bureaus)?;
         row.extend(remarks.filter(|(_, cell)| !cell.is_empty()));
         Ok(row)
     }
 
     fn json(&self, record: &LedgerRecord) -> anyhow::Result<Value> {
         let (corrected, view) = self.beside(record);
+        let current = match self.in_effect(record) {
+            Cow::Owned(current) => Some(view::json(&current)?.record),
+            Cow::Borrowed(_) => None,
+        };
 
         Ok(to_value(ListedJson {
             record: view::json(record)?,
             corrections: (!matches!(self.beside, Beside::Nothing)).then_some(corrected),
+            current,
             view: view.map(|view| view.to_json(self.bureaus)),
         })?)
     }

@@ -197,13 +197,13 @@ pub(super) async fn run(client: &Client, arguments: &QueryArguments) -> anyhow::
     let read =
         async |plan: &Plan| Box::pin(Answers::read(ledger, plan, !arguments.conditions.accepted, save)).await;
     let (plan, answers) = Box::pin(arguments.conditions.ask(ledger, &names, read)).await?;
-    let Answers { mut listing, withheld, corrections: saved, extent, omitted, file } = answers;
+    let Answers { questions, mut listing, withheld, corrections: saved, extent, omitted, file } = answers;
 
     let since = listing.since()?.into_iter().fold(corrected_since(&plan.whole), UnixMillis::min);
     let unproven = Ledger { proof: Proof::OwnBureau, ..ledger };
     let mut evaluator = Box::pin(open_evaluator([&ledger, &unproven], since)).await?;
     let reselected =
-        listing.apply_corrections(&mut evaluator, &plan.parts, !arguments.conditions.accepted).await?;
+        listing.apply_corrections(&mut evaluator, &questions, !arguments.conditions.accepted).await?;
     evaluator.prepare_paired(|visit| listing.each(visit)).await?;
 
     file.map(answers::AnswerFile::finish).transpose()?;
@@ -304,7 +304,7 @@ pub(super) async fn start(
 
     let unproven = Ledger { proof: Proof::OwnBureau, ..ledger };
     let mut evaluator = Box::pin(open_evaluator([&ledger, &unproven], corrected_since(&plan.whole))).await?;
-    let corrected = evaluator.corrected_matches(&plan.parts).await?;
+    let corrected = evaluator.corrected_matches(std::slice::from_ref(answer.verified().question())).await?;
     Ok((answer, corrected, omitted.into_iter().chain(plan.warnings).collect()))
 }
 

@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use muniment_client::{Class, Client, LedgerRecord};
-use muniment_core::UnixMillis;
+use muniment_core::v1::Question;
+use muniment_core::{Kind, UnixMillis};
 use muniment_findings::{Evaluator, Finding, View};
 use muniment_io::console;
-use muniment_reader::corrections::Corrected;
+use muniment_reader::corrections::{Corrected, is_report};
+use muniment_reader::reads::{from_day_of, of_kinds};
 use muniment_reader::words::MAY_BE_DECIDED;
-use muniment_reader::{Bureaus, Ledger, Proof};
+use muniment_reader::{Bureaus, Corrections, Ledger, Proof};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -94,6 +96,23 @@ pub(super) async fn print(
         None => None,
     };
     records.printer(bureaus, evaluator.as_ref().map_or(Beside::Nothing, Beside::View)).print(output)
+}
+
+/// Reads the corrections that a list's reports may have. `None` if it shows no report, or they cannot be read.
+pub(super) async fn corrections_of(
+    ledger: &Ledger<'_>,
+    records: &Listing,
+) -> anyhow::Result<Option<Corrections>> {
+    let mut has_report = false;
+    records.each(|record| {
+        has_report |= is_report(record) && !record.is_withheld();
+        Ok(())
+    })?;
+    let Some(since) = records.since()?.filter(|_| has_report) else { return Ok(None) };
+
+    let question = Question { accepted: from_day_of(since), ..of_kinds(&[Kind::Corrected]) };
+    let read = or_warn(Box::pin(Corrections::scan(ledger, &question, None)).await)?;
+    Ok(read.map(|(corrections, _)| corrections))
 }
 
 /// Reads the corrections by which records are selected. Only `--stale` goes on without them, because the last copy

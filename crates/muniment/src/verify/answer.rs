@@ -25,8 +25,8 @@ use crate::proto_json;
 use crate::rows::print_lines;
 
 /// What a saved answer says about corrections.
-const CORRECTIONS: &str = "only those among the answer's records are shown; later ones, and those that do not match \
-                           the question, are not covered";
+const CORRECTIONS: &str = "the answer selects by first values. Only the corrections among its records are shown; \
+                           later ones, and those that do not match the question, are not covered";
 
 /// Whether a file is a saved answer, judged by its first `RECEIPT_BYTES_MAX + 1` bytes. Only an answer can
 /// start with that many blank lines.

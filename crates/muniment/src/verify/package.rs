@@ -10,7 +10,7 @@ use muniment_core::trust::TrustError;
 use muniment_core::verify::Outcome;
 use muniment_core::{LeafIndex, LedgerId, TreeSize};
 use muniment_evidence::{
-    Authorities, Basis, Fault, Package, Row, StampCounts, Stamping, Unlisted, printable, report,
+    Authorities, Basis, Fault, MatchCounts, Package, Row, StampCounts, Stamping, Unlisted, printable, report,
 };
 use muniment_io::draft::Draft;
 use muniment_io::{UsageError, console, now, utc};
@@ -145,8 +145,10 @@ fn describe(package: &Package) -> Vec<Line> {
     if let Some(answer) = &package.answer {
         let question = answer.question();
         lines.push(("question", query::in_words(question, utc)));
-        lines
-            .push(("answer", format!("{}, {}", words::records(package.matches(), 0), words::extent(answer))));
+        let counts = package.match_counts();
+        lines.push(("matches", matches_in_words(counts)));
+        let signed = words::records(counts.signed, 0);
+        lines.push(("answer", format!("{signed} by first values, {}", words::extent(answer))));
         lines.extend(answer::not_covered(answer));
     } else {
         lines.push(("question", "none: nothing proves that these records are complete".to_owned()));
@@ -181,6 +183,13 @@ fn describe(package: &Package) -> Vec<Line> {
     let caveat = package.records.values().find_map(|row| licence_caveat(row.kind, row.verdict));
     lines.extend(caveat.map(|text| ("licences", text.to_owned())));
     lines
+}
+
+fn matches_in_words(MatchCounts { matches, gained, lost, .. }: MatchCounts) -> String {
+    let mut parts = vec![format!("{}, with the package's corrections", words::records(matches, 0))];
+    parts.extend((gained > 0).then(|| format!("{gained} of them only after correction")));
+    parts.extend((lost > 0).then(|| format!("{lost} more matched only before correction")));
+    parts.join("; ")
 }
 
 /// What was added or changed on the package's way.
@@ -220,6 +229,8 @@ struct PackageJson<'a> {
     epoch: u64,
     manifest: &'a str,
     answer: Option<answer::AnswerJson<'a>>,
+    /// How many records match after correction. Null without an answer.
+    match_count: Option<usize>,
     records: Vec<RecordJson>,
     stamps: Vec<StampJson<'a>>,
     signatures: Vec<SignatureJson<'a>>,
@@ -245,8 +256,9 @@ struct NameJson<'a> {
 
 fn to_json(package: &Package) -> anyhow::Result<PackageJson<'_>> {
     let founding = package.roster.founding();
-    let withheld = package.records.values().filter(|row| row.is_match && row.is_withheld).count();
-    let answer = package.answer.as_ref().map(|answer| answer::to_json(answer, package.matches(), withheld));
+    let withheld = package.records.values().filter(|row| row.is_in_answer && row.is_withheld).count();
+    let counts = package.match_counts();
+    let answer = package.answer.as_ref().map(|answer| answer::to_json(answer, counts.signed, withheld));
     let unlisted = package.unlisted();
     let names = package.bureaus.agreements.iter().map(|agreement| NameJson {
         bureau: agreement.bureau.0,
@@ -261,6 +273,7 @@ fn to_json(package: &Package) -> anyhow::Result<PackageJson<'_>> {
         epoch: package.roster.epoch(),
         manifest: package.digest(),
         answer: answer.transpose()?,
+        match_count: package.answer.is_some().then_some(counts.matches),
         records: package.records.iter().map(record_json).collect(),
         stamps: package.stamps.iter().map(stamp_json).collect(),
         signatures: unlisted.signatures.iter().map(|file| SignatureJson { file, verified: false }).collect(),
@@ -276,6 +289,7 @@ fn to_json(package: &Package) -> anyhow::Result<PackageJson<'_>> {
 struct RecordJson {
     leaf: u64,
     matches: bool,
+    in_answer: bool,
     proves_name: bool,
     withheld: bool,
     confidential: bool,
@@ -287,6 +301,7 @@ fn record_json((leaf, row): (&LeafIndex, &Row)) -> RecordJson {
     RecordJson {
         leaf: leaf.0,
         matches: row.is_match,
+        in_answer: row.is_in_answer,
         proves_name: row.is_name,
         withheld: row.is_withheld,
         confidential: row.is_confidential,

@@ -232,6 +232,8 @@ pub(crate) async fn bureau_names(Extension(api): Shared, body: Bytes) -> Result<
 pub(crate) struct CorrectedMatchesJson {
     corrected_away: Vec<u64>,
     leaves: Vec<u64>,
+    // The matches whose time is corrected, each as its leaf and its new start.
+    moved: Vec<(u64, u64)>,
 }
 
 /// The leaves that match the questions of a search only after correction. Of the request's `leaves`, which are the
@@ -251,11 +253,20 @@ pub(crate) async fn corrected_matches(Extension(api): Shared, body: Bytes) -> Re
     };
 
     let gained = evaluator.corrected_matches(&questions).await?;
-    let lost = evaluator.corrected_away(&questions, request.leaves.into_iter().map(LeafIndex)).await?;
+    let corrected = evaluator.corrected_among(&request.leaves.into_iter().map(LeafIndex).collect()).await?;
+
+    let corrections = evaluator.corrections();
+    let (kept, lost): (Vec<_>, Vec<_>) =
+        corrected.into_iter().partition(|record| corrections.matches(&questions, record, true));
+    let moved = kept.iter().chain(&gained).filter_map(|record| {
+        let start = corrections.in_effect(record).stub.occurred_at;
+        (start != record.stub.occurred_at).then_some((record.leaf.0, start.0))
+    });
 
     respond(&CorrectedMatchesJson {
-        corrected_away: lost.iter().map(|leaf| leaf.0).collect(),
+        corrected_away: lost.iter().map(|record| record.leaf.0).collect(),
         leaves: gained.iter().map(|record| record.leaf.0).collect(),
+        moved: moved.collect(),
     })
 }
 

@@ -40,7 +40,9 @@ pub use answer_lines::read_answer_lines;
 pub use error::{Error, Result};
 pub use export::{Options, Tokens, Wanted, export};
 pub use fault::Fault;
-pub use package::{Agreement, Basis, Bureaus, Package, Row, StampCounts, Stamping, Title, Unlisted};
+pub use package::{
+    Agreement, Basis, Bureaus, MatchCounts, Package, Row, StampCounts, Stamping, Title, Unlisted,
+};
 pub use printable::printable;
 pub use token::{Authorities, Stamp, Token};
 

@@ -58,7 +58,9 @@ pub enum Stamping {
 /// One receipt of a package.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// Whether the package has an answer, and this record is in it.
+    /// Whether the package has an answer, and this record is in it. A quorum signs the matches by their first values.
+    pub is_in_answer: bool,
+    /// Whether it matches the answer's question with the package's corrections.
     pub is_match: bool,
     /// Whether it is in the package only to prove a name.
     pub is_name: bool,
@@ -78,6 +80,19 @@ pub struct Row {
     pub corrected_by: Vec<LeafIndex>,
     /// For a correction or a retry, the original to which its own corrections apply, if the package has that.
     pub(crate) corrects: Option<LeafIndex>,
+}
+
+/// How many records match a package's question.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct MatchCounts {
+    /// With the package's corrections.
+    pub matches: usize,
+    /// By their first values. A quorum has signed that these are complete.
+    pub signed: usize,
+    /// Only after correction.
+    pub gained: usize,
+    /// Only before correction.
+    pub lost: usize,
 }
 
 /// How many records have which kind of time stamp.
@@ -171,10 +186,18 @@ impl Package {
         counts
     }
 
-    /// The number of records that match the question.
+    /// Counts the records that match the question.
     #[must_use]
-    pub fn matches(&self) -> usize {
-        self.records.values().filter(|row| row.is_match).count()
+    pub fn match_counts(&self) -> MatchCounts {
+        let count =
+            |is_counted: fn(&Row) -> bool| self.records.values().filter(|row| is_counted(row)).count();
+
+        MatchCounts {
+            matches: count(|row| row.is_match),
+            signed: count(|row| row.is_in_answer),
+            gained: count(|row| row.is_match && !row.is_in_answer),
+            lost: count(|row| row.is_in_answer && !row.is_match),
+        }
     }
 
     /// The number of confidential records whose content it has.

@@ -120,11 +120,6 @@ impl Context {
         View { corrections: self.corrections.printed(found), ..view }
     }
 
-    /// A record with all its corrections.
-    pub(crate) fn corrected_record(&self, found: &LedgerRecord) -> Option<Record> {
-        with_corrections(found, self.corrections.of(found))
-    }
-
     /// A record with the corrections that all its readers can read.
     pub(crate) fn as_others_see(&self, found: &LedgerRecord) -> Option<Record> {
         with_corrections(found, self.open(found))

@@ -1,15 +1,15 @@
 //! Searches by corrected values, which no question can answer.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
 use muniment_core::limits::CLAIMED_TIME_MS;
 use muniment_core::question::overlaps;
-use muniment_core::v1::{Question, Record};
+use muniment_core::v1::Question;
 use muniment_core::{Flag, LeafIndex, Stub, UnixMillis, Verdict};
-use muniment_reader::Result;
 use muniment_reader::corrections::{Correction, digest, items, spelled};
 use muniment_reader::reads::{earliest_acceptance, get_each};
+use muniment_reader::{Result, floor};
 use muniment_state_machine::rules::Rechecked;
 
 use crate::read::Evaluator;
@@ -49,45 +49,66 @@ impl Evaluator<'_> {
         Box::pin(self.read_corrections_since(Some(since))).await
     }
 
+    /// The questions that have a question's matches without the expired reports, as a scan or a list gives them.
+    #[must_use]
+    pub fn unexpired(&self, question: &Question) -> Vec<Question> {
+        floor::parts(question, self.context.floor)
+    }
+
     /// Finds the records that match one of some questions only after correction, by their values or by the flags
     /// that those would get. Neither has an index, so it fetches the targets of the corrections that may matter.
     /// The records are in leaf order.
+    ///
+    /// The questions must be those that the members were asked. With wider ones, it would add expired reports that a
+    /// hold keeps.
     pub async fn corrected_matches(&mut self, questions: &[Question]) -> Result<Vec<LedgerRecord>> {
-        let targets = self.corrected_targets(questions);
-
-        let mut records = Vec::new();
-        let mut visit = |found: &LedgerRecord| {
-            let is_stated =
-                questions.iter().any(|question| question.matches(&found.stub, found.record.as_ref()));
-            if !is_stated && self.matches_corrected(questions, found, GAINED_FLAGS) {
-                records.push(found.clone());
-            }
-            Ok(())
+        let is_in_answer = |found: &LedgerRecord| {
+            questions.iter().any(|question| question.matches(&found.stub, found.record.as_ref()))
         };
-        get_each(self.source, targets, &mut visit).await?;
+        let is_candidate = |found: &LedgerRecord| {
+            self.context.corrections.of(found).next().is_some() && !is_in_answer(found)
+        };
+        let mut records = self.fetch_corrected(self.corrected_targets(questions), is_candidate).await?;
+
+        // A record that was moved into the period may have older corrections of its other fields.
+        let earliest = records.iter().map(|found| found.stub.accepted_at).min();
+        if let Some(since) = earliest {
+            self.cover_corrections(since).await?;
+        }
+        records.retain(|found| self.is_gained(questions, found, GAINED_FLAGS));
 
         if questions.iter().any(asks_for_gained_flag) {
             Box::pin(self.prepare(|visit| records.iter().try_for_each(visit))).await?;
-            records.retain(|found| {
-                self.matches_corrected(questions, found, current_flags(&self.context.view(found)))
-            });
+            records
+                .retain(|found| self.is_gained(questions, found, current_flags(&self.context.view(found))));
         }
         Ok(records)
     }
 
-    /// Those leaves of an answer that match no question after correction. It fetches only the corrected ones.
-    pub async fn corrected_away(
-        &self,
-        questions: &[Question],
-        answer: impl Iterator<Item = LeafIndex>,
-    ) -> Result<Vec<LeafIndex>> {
-        let corrections = &self.context.corrections;
-        let targets = corrections.targets();
-        let corrected = Vec::from_iter(answer.filter(|leaf| targets.contains(leaf)));
+    /// Fetches those records of an answer that may have corrections, in leaf order.
+    pub async fn corrected_among(&self, answer: &BTreeSet<LeafIndex>) -> Result<Vec<LedgerRecord>> {
+        let targets = self.context.corrections.targets().intersection(answer).copied().collect();
+        self.fetch_corrected(targets, |found| answer.contains(&found.leaf)).await
+    }
 
-        let records = self.get_all(corrected).await?;
-        let lost = records.iter().filter(|found| corrections.is_corrected_away(questions, found));
-        Ok(lost.map(|found| found.leaf).collect())
+    /// Fetches the wanted records among the targets of some corrections, and among the first reports that those repeat.
+    async fn fetch_corrected(
+        &self,
+        targets: BTreeSet<LeafIndex>,
+        is_wanted: impl Fn(&LedgerRecord) -> bool + Sync,
+    ) -> Result<Vec<LedgerRecord>> {
+        let mut fetched = BTreeMap::new();
+        let mut add = |found: &LedgerRecord| {
+            if is_wanted(found) || found.stub.verdict.has(Flag::S04) {
+                fetched.insert(found.leaf, found.clone());
+            }
+            Ok(())
+        };
+        get_each(self.source, targets, &mut add).await?;
+
+        let mut records = Box::pin(self.with_first_reports(fetched)).await?;
+        records.retain(is_wanted);
+        Ok(records)
     }
 
     /// The records that a correction may have brought into an answer.
@@ -111,19 +132,10 @@ impl Evaluator<'_> {
         corrections.filter(|(_, correction)| may_matter(correction)).map(|(target, _)| target).collect()
     }
 
-    /// Whether a record has corrections, and matches with them if it has `gained` some flags.
-    fn matches_corrected(&self, questions: &[Question], found: &LedgerRecord, gained: Verdict) -> bool {
-        let is_corrected = self.context.corrections.of(found).next().is_some();
-        let Some(record) = self.context.corrected_record(found).filter(|_| is_corrected) else {
-            return false;
-        };
-
-        let stub = Stub {
-            occurred_at: UnixMillis(record.occurred_at.unwrap_or_default().from_ms),
-            verdict: Verdict(found.stub.verdict.0 | gained.0),
-            ..found.stub
-        };
-        questions.iter().any(|question| question.matches(&stub, Some(&record)))
+    /// Whether a record that no answer has is a match, if its corrected values get some further `flags`.
+    fn is_gained(&self, questions: &[Question], found: &LedgerRecord, flags: Verdict) -> bool {
+        let stub = Stub { verdict: Verdict(found.stub.verdict.0 | flags.0), ..found.stub };
+        self.context.corrections.matches(questions, &LedgerRecord { stub, ..found.clone() }, false)
     }
 }
 
@@ -154,10 +166,4 @@ fn mentions(correction: &Correction, values: &BTreeSet<&[u8]>, questions: &[Ques
     values.contains(spelled(correction.name(), &correction.value).as_bytes())
         || correction.name() == "authorisation" && correction.value.trim().parse().is_ok_and(is_cited)
         || items(&correction.value).into_iter().any(is_listed)
-}
-
-/// Whether a version of a record matches.
-pub(crate) fn matches(question: &Question, found: &LedgerRecord, version: &Record) -> bool {
-    let occurred_at = UnixMillis(version.occurred_at.unwrap_or_default().from_ms);
-    question.matches(&Stub { occurred_at, ..found.stub }, Some(version))
 }

@@ -1,4 +1,4 @@
-// Records as the rows of a sheet: a column for each field that any of them has.
+// Records as the rows of a sheet: a column for each field that any of them has. Reports have their corrected values.
 
 import { isMessage } from "@bufbuild/protobuf";
 import type { DescField } from "@bufbuild/protobuf";
@@ -17,7 +17,7 @@ import { useFlagMeaning } from "../../ui/flags";
 import { SurroundingsContext, useBureauName } from "../../ui/inline";
 import { useText } from "../../ui/preferences";
 import { zoneName } from "../../ui/time";
-import { flagCodes, KIND_NAMES, occurredUntilMs, toHex } from "../../verifier";
+import { flagCodes, inEffect, KIND_NAMES, occurredUntilMs, toHex } from "../../verifier";
 import type { Leaf } from "../../verifier";
 import { summaryOf } from "../cases/case";
 import { useCaseWords } from "../cases/words";
@@ -79,10 +79,10 @@ function useViewColumns(): (views: Views | undefined) => SheetColumn<Leaf>[] {
   const [schema, words, remarks] = [useText(SCHEMA_TEXT), useFindingWords(), useViewRemarks()];
   const [cases, caseWords] = [useText(CASES_TEXT), useCaseWords()];
   return (views) => {
-    const corrected = (leaf: Leaf): string[] =>
-      correctionsIn(views)(leaf)
-        .filter(({ isReplaced }) => !isReplaced)
-        .map(({ field, value, index }) => csv.correction(schema.field(field), value, index));
+    const corrected = ({ index }: Leaf): string[] =>
+      (views?.get(index)?.corrections ?? []).map(({ field, was, value, leaf }) =>
+        csv.correctionFrom(schema.field(field), was || common.notStated, value, leaf),
+      );
     const notes = ({ index }: Leaf): string[] => {
       const view = views?.get(index);
       return view ? [...view.findings.map(words.line), ...remarks(view)] : [];
@@ -116,7 +116,8 @@ export function useRecordSheet(): (leaves: readonly Leaf[], views: Views | undef
     [csv.meanings, ({ stub }) => flagCodes(stub.verdict).map(meaning).join(SEPARATOR)],
     [csv.withheld, ({ form }) => (form === "withheld" ? common.yes : common.no)],
   ];
-  return (leaves, views) => () => {
+  return (stated, views) => () => {
+    const leaves = stated.map((leaf) => inEffect(leaf, correctionsIn(views)(leaf)));
     const values = new Map(leaves.map((leaf) => [leaf, valuesOf(leaf)]));
     const headings = new Map([...values.values()].flat().map(({ path, heading }) => [path, heading]));
     const column = ([path, heading]: [string, string]): SheetColumn<Leaf> => [

@@ -19,6 +19,8 @@ export interface Reselected {
   readonly gained: readonly number[];
   /** The leaves that matched only before. */
   readonly lost: readonly number[];
+  /** The new start of each match whose time is corrected, by its leaf. */
+  readonly moved: ReadonlyMap<number, number>;
 }
 
 async function readChanges(
@@ -37,10 +39,10 @@ async function readChanges(
 
   try {
     const found = await callLocal<CorrectedMatches>("corrected-matches", request, signal);
-    return { gained: found.leaves, lost: found.corrected_away };
+    return { gained: found.leaves, lost: found.corrected_away, moved: new Map(found.moved) };
   } catch (error) {
     // The last copy of a ledger may be damaged elsewhere. Its answers are marked as incomplete anyway.
-    if (ledger.context.stale && error instanceof CallError) return { gained: [], lost: [] };
+    if (ledger.context.stale && error instanceof CallError) return { gained: [], lost: [], moved: new Map() };
     throw error;
   }
 }

@@ -210,7 +210,7 @@ leaf: number, field: string,
  */
 was: string, value: string, reason?: string, }>;
 
-export type CorrectedMatches = Readonly<{ corrected_away: ReadonlyArray<number>, leaves: ReadonlyArray<number>, }>;
+export type CorrectedMatches = Readonly<{ corrected_away: ReadonlyArray<number>, leaves: ReadonlyArray<number>, moved: ReadonlyArray<[number, number]>, }>;
 
 export type DataSet = Readonly<{ history: ReadonlyArray<Event>, data_set: string, title: string, provider: string, state: 'published' | 'withdrawn',
 /**

@@ -10,6 +10,7 @@ import { readBureaus } from "../data/bureaus";
 import { readDataSets } from "../data/known-names";
 import { useLedger } from "../data/ledger";
 import { askInParts } from "../data/merged";
+import type { MergedAnswer } from "../data/merged";
 import { useSearch } from "../data/use-search";
 import { ViewedTable } from "../views/table";
 import { Caveats } from "./caveats";
@@ -23,8 +24,10 @@ import { Suggestions } from "./suggestions";
 /** What tells the reports of one exchange apart. */
 const COMPARED_FIELDS = ["side", "authorisation", "items", "purpose", "rows", "subjects", "bytes"];
 
-function byStatedTime(leaves: readonly Leaf[]): Leaf[] {
-  return [...leaves].sort((one, other) => Number(one.stub.occurredAtMs - other.stub.occurredAtMs));
+function byCorrectedTime({ leaves, reselected }: MergedAnswer): Leaf[] {
+  const startMs = ({ index, stub }: Leaf): number =>
+    reselected?.moved.get(Number(index)) ?? Number(stub.occurredAtMs);
+  return leaves.toSorted((one, other) => startMs(one) - startMs(other));
 }
 
 function Results({ params }: { params: URLSearchParams }): JSX.Element {
@@ -42,12 +45,12 @@ function Results({ params }: { params: URLSearchParams }): JSX.Element {
   return (
     <Card title={text.results} isResult>
       <SearchOutcome search={search} ifEmpty={<Suggestions params={params} />}>
-        {({ leaves }) => (
+        {(answer) => (
           <>
             <ExactNames params={params} />
             <Caveats params={params} />
-            {leaves.length > 0 && (
-              <Paged items={byAcceptance ? leaves : byStatedTime(leaves)}>
+            {answer.leaves.length > 0 && (
+              <Paged items={byAcceptance ? answer.leaves : byCorrectedTime(answer)}>
                 {(page) => (
                   <ViewedTable
                     unproven={unproven}

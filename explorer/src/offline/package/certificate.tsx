@@ -49,12 +49,21 @@ function Question({ of: { answer }, rows }: Props): JSX.Element {
     signers: <Members members={signers} />,
     time: <Time ms={checkpointMs(checkpoint)} />,
   };
+
+  const matches = rows.filter(({ isMatch }) => isMatch);
+  const signed = rows.filter(({ isInAnswer }) => isInAnswer);
+  const gained = matches.filter(({ isInAnswer }) => !isInAnswer).length;
+  const lost = signed.filter(({ isMatch }) => !isMatch).length;
   return (
     <>
       <QuestionFacts question={question} valuesMax={VALUES_MAX} />
       <p>
-        <b>{text.complete(rows.filter(({ isMatch }) => isMatch).length)}</b>{" "}
-        <Fill text={common.extent} values={values} /> <Fill text={offline.answerMeaning} values={values} />
+        <b>{text.matches(matches.length)}</b> {gained + lost > 0 && text.reselected(gained, lost)}{" "}
+        {question.flagsAny !== 0n && text.firstFlags}
+      </p>
+      <p>
+        {text.signed(signed.length)} <Fill text={common.extent} values={values} />{" "}
+        <Fill text={offline.answerMeaning} values={values} />
       </p>
       <DeletedNotice answer={answer} />
       <ConfidentialNote question={question} />
@@ -80,7 +89,7 @@ function Counts({ of, rows }: Props): JSX.Element {
   return (
     <Facts>
       <Fact name={text.counts.all}>{grouped(rows.length)}</Fact>
-      {of.answer && count(text.counts.related, ({ isMatch }) => !isMatch)}
+      {of.answer && count(text.counts.related, ({ isMatch, isInAnswer }) => !isMatch && !isInAnswer)}
       {count(text.counts.withheld, ({ form }) => form === "withheld")}
       {count(text.counts.corrected, (row) => of.corrections(row).length > 0)}
       {rows.length > 0 && (

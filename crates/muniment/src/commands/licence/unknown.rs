@@ -96,7 +96,8 @@ pub(super) async fn run(client: &Client, arguments: &UnknownArguments) -> anyhow
 
     let mut evaluator = views::selecting_evaluator(&ledger, corrected_since(&question)).await?;
     if let Some(evaluator) = &mut evaluator {
-        uses.apply_corrections(evaluator, &[question], false).await?;
+        let questions = evaluator.unexpired(&question);
+        uses.apply_corrections(evaluator, &questions, false).await?;
     }
     let no_corrections = Corrections::default();
     let corrections = evaluator.as_ref().map_or(&no_corrections, Evaluator::corrections);

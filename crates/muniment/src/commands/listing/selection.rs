@@ -64,7 +64,7 @@ impl<'a> Selection<'a> {
 
         let mut gained = BTreeSet::new();
         if let Some(evaluator) = &mut evaluator {
-            for record in Box::pin(evaluator.corrected_matches(std::slice::from_ref(&question))).await? {
+            for record in Box::pin(evaluator.corrected_matches(&evaluator.unexpired(&question))).await? {
                 gained.insert(record.leaf);
                 let corrected = evaluator.corrections().in_effect(&record);
                 if record.leaf >= self.options.from && is_match(&corrected) {

@@ -19,6 +19,8 @@ use crate::output_file::OutputFile;
 
 /// The verified matches of all questions.
 pub(super) struct Answers<'a> {
+    /// The questions that the members were asked, which leave out expired reports.
+    pub(super) questions: Vec<Question>,
     pub(super) listing: Listing,
     pub(super) withheld: usize,
     /// The matches that are corrections.
@@ -89,7 +91,8 @@ impl<'a> Answers<'a> {
         }
         let parts =
             if questions.len() > 1 { format!(", in {} questions", questions.len()) } else { String::new() };
-        Ok(Self { listing, withheld, corrections, extent: extent_of(size, &signers) + &parts, omitted, file })
+        let extent = extent_of(size, &signers) + &parts;
+        Ok(Self { questions, listing, withheld, corrections, extent, omitted, file })
     }
 }
 

@@ -105,7 +105,12 @@ pub(super) async fn list(client: &Client, arguments: &ListArguments) -> anyhow::
     let mut evaluator = selection.evaluator(arguments.output).await?;
     let records = Box::pin(selection.read(evaluator.as_mut(), |_| true)).await?;
 
-    let beside = evaluator.as_ref().map(Evaluator::corrections).map_or(Beside::Nothing, Beside::Corrections);
+    let needs_corrections = evaluator.is_none() && arguments.output == RowsFormat::Table;
+    let read =
+        if needs_corrections { views::corrections_of(selection.ledger, &records).await? } else { None };
+
+    let corrections = evaluator.as_ref().map(Evaluator::corrections).or(read.as_ref());
+    let beside = corrections.map_or(Beside::Nothing, Beside::Corrections);
     records.printer(&bureaus, beside).print(arguments.output)?;
     Ok(Exit::Ok)
 }

@@ -1,5 +1,7 @@
 //! Searches and lists select by corrected values.
 
+use std::fs;
+
 use serde_json::{Value, json};
 
 use super::{correct, printed};
@@ -40,6 +42,104 @@ fn a_query_selects_by_corrected_values_and_its_saved_answer_by_stated_ones() {
     let notes = run(ledger, "hefei", "query --submitter hefei --consumer org:shop --save answer").stderr;
     assert!(notes.contains(&format!("matched only before correction: leaf {moved}\n")), "{notes}");
     assert_eq!(leaves(&printed(ledger, "hefei", "verify answer --trust trust.json")["records"]), [moved]);
+}
+
+/// Reports five accesses to `dataset:a` in December, of which two are corrected out. Two others are corrected in.
+/// Returns the matches in the order of their times, and the two that were lost.
+fn correct_into_and_out_of_december(ledger: &Ledger) -> ([u64; 5], [u64; 2]) {
+    let access = |exchange, at_ms, data_set| {
+        report(ledger, "hefei", (exchange, at_ms), &json!({"data_set": data_set, "rows": 7}))
+    };
+    let change = |leaf, field, value: &str| correct(ledger, "hefei", leaf, (field, value), &json!({}));
+
+    // The last leaf has the first time, so the last record that a query reads back is not the last that it buffered.
+    let renamed = access("renamed", DECEMBER_MS + 10, "dataset:b");
+    let redated = access("redated", NOVEMBER_MS, "dataset:a");
+    let lost = ["other-data", "other-time"].map(|exchange| access(exchange, DECEMBER_MS + 5, "dataset:a"));
+    let [third, second, first] =
+        [("third", 3), ("second", 2), ("first", 1)].map(|(id, ms)| access(id, DECEMBER_MS + ms, "dataset:a"));
+
+    change(renamed, "data_set", "dataset:a");
+    change(renamed, "rows", "4242");
+    change(redated, "occurred_at", &(DECEMBER_MS + 20).to_string());
+    change(lost[0], "data_set", "dataset:b");
+    change(lost[1], "occurred_at", &NOVEMBER_MS.to_string());
+    ([first, second, third, renamed, redated], lost)
+}
+
+const DECEMBER: &str = "--provider hefei --data-set dataset:a --since 2023-12 --until 2024-01";
+
+#[test]
+fn a_query_lists_records_that_were_corrected_into_it_with_their_corrected_values() {
+    let ledger = &Ledger::of_members("1");
+    let (matches, _) = correct_into_and_out_of_december(ledger);
+    let query = format!("query {DECEMBER}");
+    assert_lists(ledger, &query, &matches);
+
+    let listed = printed(ledger, "hefei", &query);
+    assert_eq!(listed[0].get("current"), None);
+    assert_eq!(listed[3]["record"]["access_executed"]["data_set"], "dataset:b");
+    assert_eq!(listed[3]["current"]["access_executed"]["data_set"], "dataset:a");
+    assert_eq!(listed[4]["current"]["occurred_at"]["from_ms"], DECEMBER_MS + 20);
+}
+
+#[test]
+fn tables_have_a_reports_corrected_values() {
+    let ledger = &Ledger::of_members("1");
+    let moved = report(ledger, "hefei", ("a", NOVEMBER_MS), &json!({"consumer": "org:shop"}));
+    correct(ledger, "hefei", moved, ("consumer", "org:clinic"), &json!({}));
+    correct(ledger, "hefei", moved, ("occurred_at", &DECEMBER_MS.to_string()), &json!({}));
+
+    for command in ["query --submitter hefei", "record list", "flag list"] {
+        let table = run(ledger, "hefei", command).expect_code(0).stdout;
+        let row = table.lines().find(|line| line.starts_with(&format!("{moved} "))).unwrap();
+
+        assert!(row.contains(" 2023-12-15 ") && row.contains("dataset:a by org:clinic"), "{command}: {row}");
+        assert!(row.contains(r#"was "org:shop""#), "{command}: {row}");
+    }
+}
+
+#[test]
+fn a_package_counts_the_matches_as_corrected_and_says_what_was_signed() {
+    let ledger = &Ledger::of_members("1");
+    let (mut matches, lost) = correct_into_and_out_of_december(ledger);
+    correct(ledger, "hefei", lost[0], ("data_set", "dataset:a"), &json!({}));
+    matches.sort_unstable();
+    let [renamed, redated, kept @ ..] = matches;
+
+    run(ledger, "hefei", &format!("evidence export case {DECEMBER}")).expect_code(0);
+    let verify = "verify case --trust trust.json --report report.html";
+    let package = &printed(ledger, "hefei", verify)["package"];
+    let marked = |field: &str| {
+        let records = package["records"].as_array().unwrap().iter().filter(|record| record[field] == true);
+        leaves(&records.cloned().collect())
+    };
+    assert_eq!(marked("matches"), [&[renamed, redated, lost[0]], &kept[..]].concat());
+    assert_eq!(marked("in_answer"), [&lost[..], &kept].concat());
+    assert_eq!((&package["match_count"], &package["answer"]["count"]), (&json!(6), &json!(5)));
+
+    let summary = run(ledger, "hefei", verify).expect_code(0).stdout;
+    let changes = "2 of them only after correction; 1 more matched only before correction";
+    assert!(summary.contains(&format!("6 records, with the package's corrections; {changes}")), "{summary}");
+    assert!(summary.contains("5 records by first values, complete up to"), "{summary}");
+
+    let page = fs::read_to_string(ledger.dir.join("report.html")).unwrap();
+    let row = |leaf| page.lines().find(|line| line.starts_with(&format!("<tr><td><bdi>{leaf}<"))).unwrap();
+    assert!(page.contains(">6, with the corrections in this package.<"), "{page}");
+    assert!(row(renamed).contains(">matches after correction<"), "{page}");
+    assert!(row(lost[1]).contains(">matched only before correction<"), "{page}");
+    assert!(page.contains(">Rows, as corrected</span></th><td><strong><div><bdi>4242<"), "{page}");
+}
+
+#[test]
+fn the_correction_of_a_retry_moves_its_first_report_to_another_search() {
+    let ledger = &Ledger::of_members("1");
+    let at_ms = now_ms();
+    let [first, retry] = [(); 2].map(|()| report(ledger, "hefei", ("a", at_ms), &json!({})));
+    correct(ledger, "hefei", retry, ("data_set", "dataset:b"), &json!({}));
+
+    assert_lists(ledger, "query --provider hefei --data-set dataset:a", &[]);
+    assert_lists(ledger, "query --provider hefei --data-set dataset:b", &[first, retry]);
 }
 
 #[test]

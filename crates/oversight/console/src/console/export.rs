@@ -130,12 +130,13 @@ async fn write(console: &Console, request: &Request) -> Result<Exported, Failure
 
             let (asked, warning) = floor::one_part(&question, client.floor(freshness).await?);
             omitted = warning;
-            let options = QueryOptions { question: asked, freshness, unproven: false, page_size: None };
+            let options =
+                QueryOptions { question: asked.clone(), freshness, unproven: false, page_size: None };
             let answer = client.query(options).await?;
 
             let ledger = console.api.ledger(false);
             let mut evaluator = Evaluator::open(&ledger, corrected_since(&question)).await?;
-            corrected = evaluator.corrected_matches(&[question]).await?;
+            corrected = evaluator.corrected_matches(&[asked]).await?;
             Wanted::Answer(Box::new(answer), &corrected)
         }
         None => Wanted::Leaves(&leaves),

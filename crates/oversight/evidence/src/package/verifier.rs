@@ -183,7 +183,7 @@ impl Package {
     }
 
     /// Records must come in the order of their leaves, so that a correction finds only earlier ones.
-    fn add_record(&mut self, proven: &Proven, is_match: bool, repeats: Option<LeafIndex>) {
+    fn add_record(&mut self, proven: &Proven, is_in_answer: bool, repeats: Option<LeafIndex>) {
         let submitter = proven.stub.submitter;
         let mut corrects = repeats;
         if let Some(Body::Corrected(corrected)) =
@@ -211,7 +211,8 @@ impl Package {
         self.catalogue.add(proven.index, submitter, proven.record.as_ref());
 
         let row = Row {
-            is_match,
+            is_in_answer,
+            is_match: is_in_answer,
             is_name: false,
             verdict: proven.stub.verdict,
             kind: proven.stub.kind,

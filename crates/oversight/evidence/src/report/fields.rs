@@ -3,6 +3,7 @@
 use std::io;
 use std::sync::LazyLock;
 
+use muniment_core::v1::Record;
 use muniment_core::{UnixMillis, hex};
 use muniment_proto::FILE_DESCRIPTOR_SET;
 use prost::Message;
@@ -25,15 +26,49 @@ pub(super) fn descriptor(name: &str) -> io::Result<MessageDescriptor> {
     found.ok_or_else(|| io::Error::other("this build's schema cannot be read"))
 }
 
+/// A field that is set, with its names.
+#[derive(PartialEq)]
+struct FieldRow {
+    chinese: String,
+    english: String,
+    value: Html,
+}
+
 /// Adds a row for each field that is set. `name` is the message's.
 pub(super) fn add(table: &mut Table, name: &str, message: &impl Message) -> io::Result<()> {
-    let message = DynamicMessage::decode(descriptor(name)?, &message.encode_to_vec()[..])?;
-    add_below(table, &message, ("", ""));
+    for row in rows(name, message)? {
+        table.row(&row.chinese, &row.english, row.value);
+    }
     Ok(())
 }
 
+/// Adds a row for each field in which a record's corrected version differs.
+pub(super) fn add_changed(table: &mut Table, stated: &Record, corrected: &Record) -> io::Result<()> {
+    let stated = rows(RECORD, stated)?;
+    let corrected = rows(RECORD, corrected)?;
+    let mut add = |FieldRow { chinese, english, .. }: &FieldRow, value: Html| {
+        table.row(&format!("更正后的{chinese}"), &format!("{english}, as corrected"), value.warning());
+    };
+
+    for changed in corrected.iter().filter(|row| !stated.contains(row)) {
+        add(changed, changed.value.clone());
+    }
+    for emptied in stated.iter().filter(|row| corrected.iter().all(|kept| kept.english != row.english)) {
+        add(emptied, Html::both("空或为零", "empty or zero"));
+    }
+    Ok(())
+}
+
+fn rows(name: &str, message: &impl Message) -> io::Result<Vec<FieldRow>> {
+    let message = DynamicMessage::decode(descriptor(name)?, &message.encode_to_vec()[..])?;
+
+    let mut rows = Vec::new();
+    add_below(&mut rows, &message, ("", ""));
+    Ok(rows)
+}
+
 /// `path` is the Chinese and English names of the fields around the message.
-fn add_below(table: &mut Table, message: &DynamicMessage, path: (&str, &str)) {
+fn add_below(rows: &mut Vec<FieldRow>, message: &DynamicMessage, path: (&str, &str)) {
     for (field, value) in message.fields() {
         let (chinese, english) = names::of("field", field.name());
         let (chinese, english) = (format!("{}{chinese}", path.0), format!("{}{english}", path.1));
@@ -42,15 +77,15 @@ fn add_below(table: &mut Table, message: &DynamicMessage, path: (&str, &str)) {
         let values = value.as_list().unwrap_or(std::slice::from_ref(value));
         for value in values {
             match value {
-                Value::Message(body) if is_body => add_below(table, body, path),
+                Value::Message(body) if is_body => add_below(rows, body, path),
                 Value::Message(inner) if inner.descriptor().name() != "Leaf" => {
-                    add_below(table, inner, (&format!("{chinese} › "), &format!("{english} › ")));
+                    add_below(rows, inner, (&format!("{chinese} › "), &format!("{english} › ")));
                 }
                 _ => lines.push(shown(&field, value)),
             }
         }
         if !lines.is_empty() {
-            table.row(&chinese, &english, Html::lines(lines));
+            rows.push(FieldRow { chinese, english, value: Html::lines(lines) });
         }
     }
 }

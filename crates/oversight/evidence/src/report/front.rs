@@ -13,7 +13,7 @@ use super::bureaus::Directory;
 use super::html::{Html, Table};
 use super::{Verifier, fields, licence, names, record};
 use crate::package::parties::values;
-use crate::{Package, Row, StampCounts, Stamping};
+use crate::{MatchCounts, Package, Row, StampCounts, Stamping};
 
 const COLUMNS: [(&str, &str); 7] = [
     ("编号", "No."),
@@ -58,7 +58,13 @@ pub(super) fn facts(
     match &package.answer {
         Some(answer) => {
             conditions(&mut table, answer.question(), directory)?;
-            table.row("完整性", "Completeness", completeness(answer).within("div", "stacked"));
+            let counts = package.match_counts();
+            table.row(
+                "符合条件的记录",
+                "Matches",
+                matches(answer.question(), counts).within("div", "stacked"),
+            );
+            table.row("完整性", "Completeness", completeness(answer, counts.signed).within("div", "stacked"));
         }
         None => {
             let text = Html::both(
@@ -128,12 +134,39 @@ fn conditions(table: &mut Table, question: &Question, directory: &Directory<'_>)
     fields::add(table, fields::QUESTION, &rest)
 }
 
-fn completeness(answer: &AnswerVerifier) -> Html {
+fn matches(question: &Question, MatchCounts { matches, gained, lost, .. }: MatchCounts) -> Html {
+    let mut lines = vec![Html::both(
+        format_args!("按本证据包中的更正计，共 {matches} 条。"),
+        format_args!("{matches}, with the corrections in this package."),
+    )];
+
+    lines.extend((gained + lost > 0).then(|| {
+        Html::both(
+            format_args!("其中 {gained} 条更正后才符合；另有 {lost} 条仅在更正前符合，不计在内。"),
+            format_args!(
+                "Included: {gained} only after correction. Left out: {lost} only before correction."
+            ),
+        )
+    }));
+    lines.extend((question.flags_any != 0).then(|| {
+        Html::both(
+            "标记以入账时为准，未按更正后的内容重新判定。",
+            "Flags are those of the first values. Corrected values are not judged again here.",
+        )
+    }));
+    Html::lines(lines)
+}
+
+fn completeness(answer: &AnswerVerifier, signed: usize) -> Html {
     let size = answer.checkpoint().checkpoint.body.size;
     let mut lines = vec![Html::both(
-        format_args!("账本前 {size} 条记录中，符合条件的已全部列出，此后的不在其内。"),
         format_args!(
-            "Every match among the ledger's first {size} records is listed; later ones are not covered."
+            "法定数量的成员已签名确认：账本前 {size} 条记录中，按更正前的内容符合条件的共 {signed} 条，已全部列出。\
+             此后的记录以及更正是否齐全，不在确认之内。"
+        ),
+        format_args!(
+            "A quorum signed the matches by first values among the ledger's first {size} records: {signed}, all \
+             listed. It did not sign later records, or that the corrections are complete."
         ),
     )];
     lines.extend(floor::may_lack_deleted(answer).map(|before| {
@@ -161,9 +194,6 @@ fn count(count: usize, chinese: &str, english: &str) -> Html {
 fn record_counts(package: &Package) -> Html {
     let (all, withheld) = (package.case_records().count(), package.withheld());
     let mut counts = vec![Html::both(format_args!("共 {all} 条"), format_args!("{all} in all"))];
-    counts.extend(
-        package.answer.as_ref().map(|_| count(package.matches(), "符合查询条件", "matching the question")),
-    );
     counts.extend((withheld > 0).then(|| count(withheld, "未提供内容", "withheld").warning()));
     Html::joined(counts, "; ")
 }
@@ -266,7 +296,6 @@ pub(super) fn table_row(
         Html::both(format_args!("{chinese} {others}{last}"), format_args!("{english} {others}{last}"))
             .warning()
     });
-    let is_added = package.answer.is_some() && !row.is_match;
     let remarks = ((verdict != Verdict::NONE).then(|| Html::text(verdict).warning()).into_iter())
         .chain(licence::of_use((package, directory), proven, found).as_ref().and_then(licence::remark))
         .chain(row.is_confidential.then(record::confidential))
@@ -276,7 +305,7 @@ pub(super) fn table_row(
         .chain(record::doubt_of_correction(package, row, proven))
         .chain(record::consent(proven, found))
         .chain(row.is_withheld.then(|| Html::both("未提供内容", "withheld").warning()))
-        .chain(is_added.then(|| Html::both("附加", "added")));
+        .chain(record::why_listed(package, row));
 
     let data_sets = values(found, Field::DataSet).into_iter().map(|code| directory.data_set(&code));
     let licences = found.and_then(licence::number).map(Html::text);

@@ -21,9 +21,8 @@ pub(super) fn section(
     let in_effect = package.in_effect(proven).map_err(io::Error::other)?;
     let mut heading =
         fields::record(proven.index.0).then(&Html::text("·")).then(&title(proven, in_effect.as_ref()));
-    if package.answer.is_some() && !row.is_match {
-        heading = heading
-            .then(&Html::both("附加记录，不在查询结果中", "added, not in the answer").within("small", ""));
+    if let Some(why) = why_listed(package, row) {
+        heading = heading.then(&why.within("small", ""));
     }
 
     if row.is_confidential {
@@ -59,9 +58,8 @@ pub(super) fn section(
     follow_up::add(&mut table, (package, directory), proven);
 
     if let Some(record) = proven.record.clone() {
-        let rest =
-            Record { schema_version: 0, ledger_id: Vec::new(), submitter: 0, occurred_at: None, ..record };
-        fields::add(&mut table, fields::RECORD, &rest)?;
+        fields::add(&mut table, fields::RECORD, &without_header(record))?;
+        add_corrected(&mut table, proven, in_effect)?;
     } else if proven.body_withheld {
         table.row(
             "内容",
@@ -74,6 +72,34 @@ pub(super) fn section(
 
 pub(super) fn confidential() -> Html {
     Html::both("保密", "Confidential").warning()
+}
+
+/// Why a package with a question has a record, unless it simply matches.
+pub(super) fn why_listed(package: &Package, row: &Row) -> Option<Html> {
+    package.answer.as_ref()?;
+
+    match (row.is_in_answer, row.is_match) {
+        (true, true) => None,
+        (false, true) => Some(Html::both("更正后符合条件", "matches after correction")),
+        (true, false) => Some(Html::both("仅更正前符合条件", "matched only before correction")),
+        (false, false) => Some(Html::both("附加", "added")),
+    }
+}
+
+/// A record without the fields that have their own rows, or are the same in all records.
+fn without_header(record: Record) -> Record {
+    Record { schema_version: 0, ledger_id: Vec::new(), submitter: 0, occurred_at: None, ..record }
+}
+
+/// Adds a row for each value that corrections have changed, so that no reader has to follow their chain.
+fn add_corrected(table: &mut Table, proven: &Proven, in_effect: Option<Record>) -> io::Result<()> {
+    let Some((stated, current)) = proven.record.clone().zip(in_effect) else { return Ok(()) };
+
+    if current.occurred_at != stated.occurred_at {
+        let time = claimed_time(proven, Some(&current), Html::time);
+        table.row("更正后的所报发生时间", "Claimed time, as corrected", time.warning());
+    }
+    fields::add_changed(table, &without_header(stated), &without_header(current))
 }
 
 /// The time that one version of a record claims.

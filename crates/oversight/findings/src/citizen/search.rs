@@ -16,7 +16,6 @@ use muniment_reader::Result;
 use muniment_reader::reads::of_kinds;
 
 use crate::read::Evaluator;
-use crate::search::matches;
 
 /// Records whose `record` has the corrected values.
 pub(super) type Records = BTreeMap<LeafIndex, LedgerRecord>;
@@ -149,7 +148,7 @@ impl<'a, 'b> Search<'a, 'b> {
 
     /// The records that match with their corrected values.
     async fn ask(&mut self, question: Question) -> Result<Records> {
-        let mut all = self.evaluator.corrected_matches(std::slice::from_ref(&question)).await?;
+        let mut all = self.evaluator.corrected_matches(&self.evaluator.unexpired(&question)).await?;
         let mut add = |found: &LedgerRecord| {
             all.push(found.clone());
             Ok(())
@@ -158,8 +157,9 @@ impl<'a, 'b> Search<'a, 'b> {
         all.iter().for_each(|found| self.evaluator.context.corrections.add_target(found));
 
         let corrected = all.into_iter().map(|found| self.corrected(found));
+        // `Corrections::matches` would keep a licence under its first holder, who must not see the next one's uses.
         let is_match = |found: &LedgerRecord| {
-            found.record.as_ref().is_some_and(|record| matches(&question, found, record))
+            found.record.is_some() && question.matches(&found.stub, found.record.as_ref())
         };
         let (found, moved): (Vec<_>, Vec<_>) = corrected.partition(is_match);
         self.moved.extend(moved.iter().map(|found| found.leaf));
@@ -167,8 +167,7 @@ impl<'a, 'b> Search<'a, 'b> {
     }
 
     fn corrected(&mut self, found: LedgerRecord) -> LedgerRecord {
-        let corrected =
-            LedgerRecord { record: self.evaluator.context.corrected_record(&found), ..found.clone() };
+        let corrected = self.evaluator.context.corrections.corrected(&found).unwrap_or_else(|| found.clone());
         self.stated.insert(found.leaf, found);
         corrected
     }

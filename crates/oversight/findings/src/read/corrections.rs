@@ -31,7 +31,15 @@ impl Evaluator<'_> {
         };
         get_present(self.source, self.context.corrections.citing(grant), &mut add).await?;
 
-        // The correction of a retry applies to its first report.
+        self.with_first_reports(reports).await
+    }
+
+    /// Adds the copies of the flagged retries among some records, because the correction of a retry applies to its
+    /// first report. Returns all in the order of their leaves.
+    pub(crate) async fn with_first_reports(
+        &self,
+        mut reports: BTreeMap<LeafIndex, LedgerRecord>,
+    ) -> Result<Vec<LedgerRecord>> {
         let retries = reports.values().filter(|found| found.stub.verdict.has(Flag::S04));
         let retries: Vec<LedgerRecord> = retries.cloned().collect();
         let repeated: BTreeSet<Hash> = retries.iter().filter_map(content).collect();

@@ -75,7 +75,7 @@ impl Evaluator<'_> {
 
     /// Returns whether the record has an ID.
     pub(super) fn want_id_of(&self, found: &LedgerRecord, ids: &mut WantedIds) -> bool {
-        let current = self.context.corrected_record(found);
+        let current = self.context.corrections.current(found);
         let Some(statement) = current.as_ref().and_then(Statement::of) else { return false };
 
         // A correction can state an ID that no question may have.
