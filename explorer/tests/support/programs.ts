@@ -44,8 +44,12 @@ export async function start(program: string, args: string[], ready: RegExp): Pro
   return { announced, output: () => output, hasExited: () => child.exitCode !== null, stop };
 }
 
-export async function muniment(...args: string[]): Promise<string> {
-  return (await promisify(execFile)("muniment", args, { env, maxBuffer: 2 ** 28 })).stdout;
+async function outputOf(program: string, args: string[]): Promise<string> {
+  return (await promisify(execFile)(program, args, { env, maxBuffer: 2 ** 28 })).stdout;
+}
+
+export function muniment(...args: string[]): Promise<string> {
+  return outputOf("muniment", args);
 }
 
 /** The arguments of `env` that move a program's clock by an offset such as `+3d`. It needs libfaketime. */
@@ -77,12 +81,18 @@ export class DevLedger {
     readonly dir: string,
     /** The process of all members. */
     readonly members: Running,
+    private readonly variables: readonly string[],
   ) {}
 
-  static async start(...options: string[]): Promise<DevLedger> {
+  static start(...options: string[]): Promise<DevLedger> {
+    return DevLedger.startWith([], ...options);
+  }
+
+  /** The members and the commands get further `variables`, each as `NAME=VALUE`. */
+  static async startWith(variables: readonly string[], ...options: string[]): Promise<DevLedger> {
     const dir = await mkdtemp(join(tmpdir(), "muniment-explorer-"));
-    const args = ["dev", "--data", join(dir, "ledger"), ...options];
-    return new DevLedger(dir, await start("munimentd", args, /Ctrl-C ends it/));
+    const args = [...variables, "munimentd", "dev", "--data", join(dir, "ledger"), ...options];
+    return new DevLedger(dir, await start("env", args, /Ctrl-C ends it/), variables);
   }
 
   get trustFile(): string {
@@ -99,7 +109,8 @@ export class DevLedger {
   }
 
   run(context: string, ...args: string[]): Promise<string> {
-    return muniment(...this.connection(context), "--deadline", "120", ...args);
+    const command = ["muniment", ...this.connection(context), "--deadline", "120", ...args];
+    return outputOf("env", [...this.variables, ...command]);
   }
 
   async json<T>(context: string, ...args: string[]): Promise<T> {

@@ -200,7 +200,7 @@ fn an_export_refuses_what_it_cannot_do_and_leaves_nothing() {
 
     export("--kind case_opened").expect_code(0);
     let empty = court.verify("case --trust trust.json").expect_code(0).stdout;
-    assert!(empty.contains("0 records, complete up to tree size"), "{empty}");
+    assert!(empty.contains("0 records by first values, complete up to tree size"), "{empty}");
 }
 
 #[test]

@@ -106,7 +106,7 @@ impl Evaluator<'_> {
         };
         get_each(self.source, targets, &mut add).await?;
 
-        let mut records = Box::pin(self.with_first_reports(fetched)).await?;
+        let mut records = Box::pin(self.with_copies_of_retries(fetched)).await?;
         records.retain(is_wanted);
         Ok(records)
     }

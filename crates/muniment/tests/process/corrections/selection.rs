@@ -61,9 +61,9 @@ fn correct_into_and_out_of_december(ledger: &Ledger) -> ([u64; 5], [u64; 2]) {
 
     change(renamed, "data_set", "dataset:a");
     change(renamed, "rows", "4242");
-    change(redated, "occurred_at", &(DECEMBER_MS + 20).to_string());
+    change(redated, "occurred_at", "2023-12-20T00:00:00Z");
     change(lost[0], "data_set", "dataset:b");
-    change(lost[1], "occurred_at", &NOVEMBER_MS.to_string());
+    change(lost[1], "occurred_at", "2023-11-20T00:00:00Z");
     ([first, second, third, renamed, redated], lost)
 }
 
@@ -80,7 +80,7 @@ fn a_query_lists_records_that_were_corrected_into_it_with_their_corrected_values
     assert_eq!(listed[0].get("current"), None);
     assert_eq!(listed[3]["record"]["access_executed"]["data_set"], "dataset:b");
     assert_eq!(listed[3]["current"]["access_executed"]["data_set"], "dataset:a");
-    assert_eq!(listed[4]["current"]["occurred_at"]["from_ms"], DECEMBER_MS + 20);
+    assert_eq!(listed[4]["current"]["occurred_at"]["from_ms"], 1_703_030_400_000_u64);
 }
 
 #[test]

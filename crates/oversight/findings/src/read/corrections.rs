@@ -31,12 +31,12 @@ impl Evaluator<'_> {
         };
         get_present(self.source, self.context.corrections.citing(grant), &mut add).await?;
 
-        self.with_first_reports(reports).await
+        self.with_copies_of_retries(reports).await
     }
 
     /// Adds the copies of the flagged retries among some records, because the correction of a retry applies to its
     /// first report. Returns all in the order of their leaves.
-    pub(crate) async fn with_first_reports(
+    pub(crate) async fn with_copies_of_retries(
         &self,
         mut reports: BTreeMap<LeafIndex, LedgerRecord>,
     ) -> Result<Vec<LedgerRecord>> {
