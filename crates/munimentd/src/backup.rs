@@ -7,8 +7,10 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
+use muniment_core::retention::{AGE_MIN_MS, NOTICE_MS};
 use muniment_core::trust::TrustFile;
 use muniment_core::verify::verify_checkpoint;
+use muniment_io::{now, utc};
 use muniment_replica::{Backup, BackupCheck, Sizes, has_been_used};
 use muniment_storage::{FileDisk, Identity, SEGMENT_BYTES};
 use serde::Serialize;
@@ -46,7 +48,8 @@ pub(crate) enum Command {
     Verify(VerifyArguments),
     /// Fill a new data directory from a backup, checking every byte.
     ///
-    /// A restored member does not vote until all other members have responded and it has caught up.
+    /// A restored member does not vote until all other members have responded and it has caught up. A backup that
+    /// is over three years old restores only a replica, because the members may have deleted the reports after it.
     #[command(
         after_help = "Example:\n  munimentd backup restore /backups/hefei --config hefei/munimentd.toml"
     )]
@@ -307,6 +310,9 @@ fn restore(
     );
 
     let backup = Backup::open(dir)?;
+    if !replica {
+        ensure_can_catch_up(&backup, dir)?;
+    }
     with_progress(|progress| backup.restore((&data, &identity), &roster, sizes, progress))
         .context("nothing was restored")?;
 
@@ -317,4 +323,21 @@ fn restore(
     let text = format!("restored {}\nStart the node on {}: {next}.", summary(&backup), data.display());
     let leaves = Some(backup.checkpoint().body.size.0);
     Ok(Outcome::with_message(text, RestoreOutput { restored: true, leaves }))
+}
+
+/// A node can lack only its oldest reports, so it cannot catch up once the others have deleted some that follow its
+/// own. A backup cannot know of a later floor, and a restore asks no member. But only a backup of this age is at risk.
+fn ensure_can_catch_up(backup: &Backup, dir: &Path) -> anyhow::Result<()> {
+    let age_ms = now().0.saturating_sub(backup.created_at().0);
+
+    ensure!(
+        age_ms < AGE_MIN_MS + NOTICE_MS,
+        "nothing was restored: {} was made at {}, over three years ago. The other members may have deleted the reports \
+         that follow it, and this member could then never catch up. Restore a newer backup, or start the member on an \
+         empty data directory (`munimentd init`), and it fetches the ledger from the others. To read this backup, \
+         restore it with --replica",
+        dir.display(),
+        utc(backup.created_at())
+    );
+    Ok(())
 }

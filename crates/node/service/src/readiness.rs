@@ -93,19 +93,17 @@ fn member_checks(sample: &StatusSample, limits: &ServiceLimits) -> Vec<Check> {
 
     let leaderless = sample.leaderless_since.map(|since| since.elapsed());
     let leader = leaderless.filter(|time| *time > limits.ready_grace);
-    let lag = lag_entries(status);
+    let entries = lag_entries(status);
+    let lag = (entries > limits.ready_lag_entries)
+        .then(|| format!("{entries} entries are not applied"))
+        .or_else(|| status.missing_leaves.map(|lacks| format!("the leader has {lacks} more records")));
 
     vec![
         Check::new("running", running),
         Check::new("leader", leader.map(|time| format!("no leader is known for {} ms", time.as_millis()))),
         Check::new("quorum", status.quorum_lost.as_ref().map(ToString::to_string)),
         Check::new("reached", status.unreached.clone()),
-        Check::new(
-            "lag",
-            (lag > limits.ready_lag_entries).then(|| format!("{lag} entries are not applied")).or_else(
-                || status.missing_leaves.map(|lacks| format!("the leader has {lacks} more records")),
-            ),
-        ),
+        Check::new("lag", status.catch_up_fault.clone().or(lag)),
         Check {
             name: "disk",
             fault: status.full.clone().filter(|_| status.is_stalled),

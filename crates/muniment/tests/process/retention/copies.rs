@@ -6,17 +6,17 @@ use muniment_core::Suite;
 use serde_json::json;
 
 use super::{AgingLedger, History, NEW_MARKER, OLD_MARKER};
-use crate::bureaus::{DEPLOYMENT, RECOVERY, block, wait_until};
+use crate::bureaus::{DEPLOYMENT, FOUNDERS, RECOVERY, block, wait_until};
 use crate::ledger::json;
 use crate::muniment::{Ended, copy_dir};
 use crate::recovery::{NEW_ORIGIN, recover};
 
 const DELETED: i32 = 8;
-const REPLICA_DATA: &str = "hefei/replica/data";
+pub(super) const REPLICA_DATA: &str = "hefei/replica/data";
 /// The segment with [`NEW_MARKER`], below `ledger` or `evidence`.
 const KEPT_SEGMENT: &str = "records/3y/00000001";
 
-fn create(ledger: &AgingLedger, member: &str, backup: &str) -> Ended {
+pub(super) fn create(ledger: &AgingLedger, member: &str, backup: &str) -> Ended {
     ledger.bureaus.run(member, &format!("munimentd backup create {backup} --config $CODE/munimentd.toml"))
 }
 
@@ -32,7 +32,7 @@ fn read_at_replica(ledger: &AgingLedger, leaf: u64) -> Ended {
     ledger.bureaus.run_at_replica(&format!("muniment --stale record get {leaf} -o json"))
 }
 
-fn start_replica(ledger: &mut AgingLedger, options: &str) {
+pub(super) fn start_replica(ledger: &mut AgingLedger, options: &str) {
     ledger.bureaus.start_replica(&format!("{} {options}", block(DEPLOYMENT, "serve")));
     ledger.bureaus.wait_page("replica", "/readyz", "200 OK");
 }
@@ -108,6 +108,43 @@ fn a_backup_follows_a_deletion_and_restores_a_member() {
     fs::remove_file(ledger.bureaus.at(&format!("bozhou/data/ledger/{KEPT_SEGMENT}"))).unwrap();
     let found = ledger.bureaus.run("bozhou", "munimentd fsck bozhou/data").expect_code(1).stdout;
     assert!(found.contains(KEPT_SEGMENT) && found.contains("missing"), "{found}");
+}
+
+#[test]
+fn a_member_whose_files_end_before_the_deleted_reports_is_told_the_way_out() {
+    let on_first_day = |ledger: &mut AgingLedger| {
+        create(ledger, "bozhou", "early").expect_code(0);
+        ledger.bureaus.stop("bozhou");
+        copy_dir(&ledger.bureaus.at("bozhou/data"), &ledger.bureaus.at("early-volume"));
+        ledger.bureaus.start("bozhou");
+        ledger.bureaus.wait_healthy("hefei", &FOUNDERS);
+
+        ledger.write_reports("after-the-backup", 2);
+    };
+    let Some(mut history) = History::with(&FOUNDERS, on_first_day) else { return };
+    history.delete();
+    let History { mut ledger, new, .. } = history;
+    let data = ledger.bureaus.at("bozhou/data");
+
+    ledger.bureaus.destroy("bozhou");
+    let restore = format!("BACKUP=early\n{}", block(RECOVERY, "restore"));
+    let refused = ledger.bureaus.run("bozhou", &restore).expect_code(1).stderr;
+    assert!(
+        refused.contains("nothing was restored") && refused.contains("empty data directory"),
+        "{refused}"
+    );
+    assert!(!data.join("ledger").exists());
+
+    // Nothing checks a volume's snapshot before the member starts on it.
+    copy_dir(&ledger.bureaus.at("early-volume"), &data);
+    ledger.bureaus.start("bozhou");
+    ledger.bureaus.wait_page("bozhou", "/readyz", "start it with an empty one");
+
+    ledger.bureaus.destroy("bozhou");
+    ledger.bureaus.run("bozhou", "munimentd init --config $CODE/munimentd.toml").expect_code(0);
+    ledger.bureaus.start("bozhou");
+    ledger.bureaus.wait_healthy("hefei", &FOUNDERS);
+    ledger.bureaus.admin("bozhou", &format!("muniment record get {}", new[0])).expect_code(0);
 }
 
 #[test]
