@@ -439,6 +439,14 @@ spec:
             summary: A majority has adopted a floor. When its notice ends, {{ $labels.instance }} and the other nodes may delete old reports.
             runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentFloorPending.md
 
+        - alert: MunimentHoldSelectsNothing
+          expr: muniment_listed_alarms{code="HOLD_SELECTS_NOTHING"} > 0
+          labels:
+            severity: ticket
+          annotations:
+            summary: A legal hold that binds {{ $labels.instance }} selects no report, and a floor's notice is running.
+            runbook_url: file:///usr/local/share/doc/muniment/docs/operate/runbooks/MunimentHoldSelectsNothing.md
+
         # The other alerts about a bridge need its metrics. A bureau without a bridge has no such target.
         - alert: MunimentBridgeDown
           expr: up{job="muniment-bridge"} == 0

@@ -73,6 +73,8 @@ tests:
         values: 0x100 1x140
       - series: muniment_listed_alarms{instance="on notice", code="FLOOR_PENDING"}
         values: _x100 1x140
+      - series: muniment_listed_alarms{instance="mistyped hold", code="HOLD_SELECTS_NOTHING"}
+        values: _x100 1x140
       - series: muniment_listed_alarms{instance="healthy", code="SLOW_FLUSH"}
         values: 1x240
       - series: muniment_disk_available_bytes{instance="filling"}
@@ -98,6 +100,7 @@ tests:
           - {labels: '{alertname="MunimentBureauRecordsNothing", severity="ticket", instance="only stamps"}', value: 1}
           - {labels: '{alertname="MunimentProposalWaiting", severity="ticket", instance="undecided"}', value: 1}
           - {labels: '{alertname="MunimentFloorPending", severity="ticket", instance="on notice"}', value: 1}
+          - {labels: '{alertname="MunimentHoldSelectsNothing", severity="ticket", instance="mistyped hold"}', value: 1}
           - {labels: '{alertname="MunimentDiskFilling", severity="ticket", instance="filling"}', value: 1}
           - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="never uploaded"}', value: 1}
           - {labels: '{alertname="MunimentJobFailing", severity="ticket", instance="failed unit"}', value: 1}

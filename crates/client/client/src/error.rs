@@ -147,6 +147,12 @@ impl Error {
         if let Self::Refused(refusal) = self { refusal.report.leaf() } else { None }
     }
 
+    /// Whether the member's build is too old to have the method that was called.
+    #[must_use]
+    pub const fn is_unknown_call(&self) -> bool {
+        matches!(self, Self::Foreign { code: Code::Unimplemented, .. })
+    }
+
     /// The client's time and the ledger's, if the error is that they differ too much.
     #[must_use]
     pub fn times(&self) -> Option<[UnixMillis; 2]> {

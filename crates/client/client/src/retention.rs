@@ -11,7 +11,6 @@ use muniment_proto::stored_record::StoredRecord;
 use muniment_proto::v1;
 use parking_lot::Mutex;
 use tokio::time::Instant;
-use tonic::Code;
 
 use crate::call::{Purpose, Reply};
 use crate::client::{Client, refuted};
@@ -34,6 +33,22 @@ impl Client {
     /// [`Error`].
     pub async fn retention(&self, freshness: Freshness) -> Result<v1::GetRetentionResponse, Error> {
         Ok(self.retention_for(Purpose::Read, freshness).await?.response)
+    }
+
+    /// A page of the open legal holds and cases at one of the own bureau's nodes, with the previews that the request
+    /// asks for. The response has no proof.
+    ///
+    /// # Errors
+    /// [`Error`].
+    pub async fn holds(&self, request: v1::ListHoldsRequest) -> Result<v1::ListHoldsResponse, Error> {
+        const CALL: &str = "ListHolds";
+        let reply = self.call(CALL, Purpose::Read, request, |mut ledger, request| async move {
+            ledger.list_holds(request).await
+        });
+
+        let reply = reply.await?;
+        self.header(CALL, &reply.member.address, reply.response.header.clone())?;
+        Ok(reply.response)
     }
 
     /// The time before which reports are expired, or 0 without a floor. Any member may say that there is none, since
@@ -99,7 +114,7 @@ impl Client {
             }
             Ok(_) => self.retention(freshness).await?.floor,
             // A ledger adopts no floor until all of its members know the call.
-            Err(Error::Foreign { code: Code::Unimplemented, .. }) => None,
+            Err(error) if error.is_unknown_call() => None,
             Err(error) => return Err(error),
         };
 

@@ -14,15 +14,17 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::LedgerRecord;
+use muniment_core::correction::{field_name, replaces_value};
+pub use muniment_core::correction::{repetition_key, spelled};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Question, Record};
 use muniment_core::{BureauNumber, Flag, Kind, LeafIndex, Stub, UnixMillis, spelling};
 
 use self::copies::Copies;
-pub use self::copies::{KnownReport, repetition_key};
+pub use self::copies::KnownReport;
 pub use self::corrected::Corrected;
 pub use self::field::{CorrectableField, FieldType};
-pub use self::values::{digest, items, spelled};
+pub use self::values::{digest, items};
 use crate::words::kind_name;
 
 /// Members show a correction to its original's readers only up to this depth in a chain of corrections.
@@ -67,8 +69,7 @@ impl Correction {
 
     /// The name of the field, such as `rows` or `authorisation`, whatever the target's kind.
     pub fn name(&self) -> &str {
-        let path = self.field.trim_end_matches(".index").trim_end_matches(".from_ms");
-        path.rsplit('.').next().unwrap_or(path)
+        field_name(&self.field)
     }
 
     /// The grant that it makes its target cite.
@@ -149,10 +150,7 @@ impl Corrections {
         let (original, position) = *self.positions.get(&target)?;
         let parent = Some(&self.by_target[&original][position])
             .filter(|parent| parent.submitter == correction.submitter)?;
-        let field = match correction.field.strip_prefix("corrected.").unwrap_or(&correction.field) {
-            "value" => &parent.field,
-            _ => &correction.field,
-        };
+        let field = if replaces_value(&correction.field) { &parent.field } else { &correction.field };
 
         let depth = parent.depth + 1;
         let is_hidden = correction.is_hidden || parent.is_hidden || depth > READABLE_DEPTH;

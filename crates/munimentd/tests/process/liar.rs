@@ -263,4 +263,8 @@ impl LedgerService for Liar {
     ) -> GrpcResult<v1::GetRetentionResponse> {
         self.real().get_retention(request.into_inner()).await
     }
+
+    async fn list_holds(&self, request: Request<v1::ListHoldsRequest>) -> GrpcResult<v1::ListHoldsResponse> {
+        self.real().list_holds(request.into_inner()).await
+    }
 }

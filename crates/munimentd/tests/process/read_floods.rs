@@ -86,6 +86,7 @@ fn requests(leaves: &Leaves) -> Vec<(&'static str, Value)> {
         ("GetCheckpoint", json!({})),
         ("GetStatistics", json!({})),
         ("GetRetention", json!({})),
+        ("ListHolds", json!({})),
         ("GetBureau", json!({"number": 1})),
         ("ListParties", json!({})),
         ("CountHoldings", json!({"bureau": 1})),

@@ -192,6 +192,10 @@ alarm_codes! {
         "A majority has adopted a floor. When its notice ends, nodes delete the reports before it. The alarm is \
          removed then, or when the floor is cancelled."
         "@MunimentFloorPending",
+    HoldSelectsNothing "HOLD_SELECTS_NOTHING"
+        "During a floor's notice, a legal hold that binds this member selects no report, so it keeps none. The \
+         alarm is removed when the hold is lifted or selects one, or when the notice ends."
+        "@MunimentHoldSelectsNothing",
 
     ProofInvalid "PROOF_INVALID"
         "A receipt that this member built fails verification. It was not returned."

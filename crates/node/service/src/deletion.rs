@@ -5,20 +5,21 @@
 //! A floor is in force only by the time of the node's own state, and the ledger's time never decreases. So a node
 //! that lags has applied every case and hold of the notice before it deletes anything.
 
+mod corrections;
 mod matters;
 mod notice;
+mod selection;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use muniment_core::{LeafIndex, TreeSize, UnixMillis};
-use muniment_raft::{Deletion, LedgerView, ReadError};
+use muniment_raft::{Deletion, ReadError};
 use muniment_state_machine::state::floors::Floor;
-use parking_lot::Mutex;
 
-pub(crate) use self::matters::Matter;
-use self::matters::{Limit, Matters};
+pub(crate) use self::matters::{HeldReport, Limit, Matter, Matters, OpenMatters};
 use self::notice::Notice;
+pub(crate) use self::selection::Selection;
 use crate::read::blocking_for_node;
 use crate::refused::{ApiResult, Refused};
 use crate::service::Service;
@@ -38,8 +39,6 @@ pub(crate) struct Progress {
 
 struct Deleter {
     service: Arc<Service>,
-    /// Shared with the thread that does a round's reads.
-    matters: Arc<Mutex<Matters>>,
     /// The limit and the recovery point at which nothing was left to do. A later one may have closed a segment.
     finished_at: Option<(LeafIndex, TreeSize)>,
 }
@@ -47,7 +46,7 @@ struct Deleter {
 /// Follows the ledger's floors. Never returns.
 pub(crate) async fn follow(service: Arc<Service>) {
     let mut notice = Notice::default();
-    let mut deleter = Deleter { service: Arc::clone(&service), matters: Arc::default(), finished_at: None };
+    let mut deleter = Deleter { service: Arc::clone(&service), finished_at: None };
 
     loop {
         // An old view keeps its objects in memory, and its tables on disk.
@@ -58,7 +57,7 @@ pub(crate) async fn follow(service: Arc<Service>) {
 
         if let Ok((in_force, pending)) = floors {
             if let Ok(member) = service.node.member() {
-                notice.follow(member, pending).await;
+                notice.follow(&service, member, pending).await;
             }
             if let Some(floor) = in_force.filter(|_| !service.keep_expired) {
                 deleter.run_round(&floor).await;
@@ -84,17 +83,16 @@ impl Deleter {
 
     async fn delete(&mut self, floor: &Floor) -> ApiResult<Progress> {
         let node = &self.service.node;
-        let view = node.view()?;
-        let recovery_point = view.files.recovery_point().size;
+        let recovery_point = node.view()?.files.recovery_point().size;
 
-        let mut limit = self.limit(view).await?;
+        let mut limit = self.limit(floor).await?;
         if self.finished_at == Some((limit.below, recovery_point)) {
             return Ok(Progress { floor: floor.before, delay: None, held_by: limit.held_by });
         }
 
         match node.read_index_within(READ_TIMEOUT).await {
-            // A hold from after the notice counts too, as far as anything is left.
-            Ok(current) => limit = self.limit(current).await?,
+            // A hold or a correction from after the notice counts too, as far as anything is left.
+            Ok(_) => limit = self.limit(floor).await?,
             // A damaged member deletes nothing, but its repair must learn which segments it can do without.
             Err(ReadError::Damaged(_)) => {}
             Err(error) => return Err(error.into()),
@@ -110,10 +108,10 @@ impl Deleter {
         Ok(Progress { floor: floor.before, delay, held_by: limit.held_by })
     }
 
-    async fn limit(&self, view: Arc<LedgerView>) -> ApiResult<Limit> {
+    async fn limit(&self, floor: &Floor) -> ApiResult<Limit> {
         let service = Arc::clone(&self.service);
-        let matters = Arc::clone(&self.matters);
+        let before = floor.before;
 
-        blocking_for_node(move || matters.lock().limit(&service, &view)).await
+        blocking_for_node(move || Matters::read(&service, |matters| matters.limit(before))).await
     }
 }

@@ -219,6 +219,11 @@ impl LedgerService for LedgerApi {
         result(crate::read::retention::get_retention(&self.0, &call, request.into_inner()).await)
     }
 
+    async fn list_holds(&self, request: Request<v1::ListHoldsRequest>) -> GrpcResult<v1::ListHoldsResponse> {
+        let call = call_of(&request)?;
+        result(crate::read::list_holds::list_holds(&self.0, &call, request.into_inner()).await)
+    }
+
     async fn get_members(
         &self,
         request: Request<v1::GetMembersRequest>,

@@ -69,6 +69,7 @@ const TABLE: &[(&str, Access, Option<Lane>)] = &[
     ("/muniment.v1.LedgerService/ListDossiers", Access::Readers, Some(Lane::Pages)),
     ("/muniment.v1.LedgerService/ListProposals", Access::Clients, Some(Lane::Lookups)),
     ("/muniment.v1.LedgerService/GetRetention", Access::Clients, Some(Lane::Lookups)),
+    ("/muniment.v1.LedgerService/ListHolds", Access::Readers, Some(Lane::Pages)),
     ("/muniment.v1.LedgerService/GetMembers", Access::Clients, Some(Lane::Lookups)),
     ("/muniment.admin.v1.ClusterService/GetStatus", Access::Admins, Some(Lane::Administration)),
     ("/muniment.admin.v1.ClusterService/ListMembers", Access::Admins, Some(Lane::Administration)),

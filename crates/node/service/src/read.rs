@@ -9,6 +9,7 @@ pub(crate) mod get_record;
 pub(crate) mod holdings;
 pub(crate) mod leaf_reader;
 pub(crate) mod licence_issues;
+pub(crate) mod list_holds;
 pub(crate) mod list_records;
 pub(crate) mod parties;
 pub(crate) mod proofs;

@@ -13,7 +13,7 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout_at;
 
 use crate::deadline::Deadline;
-use crate::deletion::Progress;
+use crate::deletion::{Matters, Progress};
 use crate::ledger_access::LedgerAccess;
 use crate::metrics::Metrics;
 use crate::node::Node;
@@ -52,6 +52,7 @@ pub(crate) struct Service {
     pub(crate) keep_expired: bool,
     /// Locked only to copy or set it.
     pub(crate) deletion: Mutex<Progress>,
+    pub(crate) matters: Matters,
     pub(crate) oldest_report: OldestReport,
     pub(crate) metrics: Metrics,
     pub(crate) status_cache: StatusCache,
@@ -109,6 +110,7 @@ impl Service {
             receipt_proofs: ReceiptProofs::default(),
             keep_expired: parts.keep_expired,
             deletion: Mutex::default(),
+            matters: Matters::default(),
             oldest_report: OldestReport::default(),
             ledger_id: founding.ledger_id(),
             bureau: access.bureau,

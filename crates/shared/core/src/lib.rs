@@ -86,6 +86,7 @@ mod records {
     pub mod canonical;
     pub mod cells;
     pub(crate) mod condition;
+    pub mod correction;
     pub mod digest;
     pub mod follow_up;
     pub mod grant_index;
@@ -142,8 +143,8 @@ pub use records::condition::Condition;
 pub use records::kind::{Kind, KindRow, Nature, RetentionClass, Visibility};
 pub use records::verdict::{Flag, Judged, Verdict};
 pub use records::{
-    acts_for, admission, batch, canonical, cells, digest, follow_up, grant_index, identifier, limits,
-    not_served, parties, personal_data, retention, schema, spelling, tag, terms,
+    acts_for, admission, batch, canonical, cells, correction, digest, follow_up, grant_index, identifier,
+    limits, not_served, parties, personal_data, retention, schema, spelling, tag, terms,
 };
 pub use trees::stub::{Stub, StubError};
 pub use trees::suite::{Hash, HashInputs, HashSuite, LeafHasher, Suite, Tree};

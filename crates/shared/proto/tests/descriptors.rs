@@ -59,6 +59,7 @@ fn the_services_have_the_methods_that_a_server_implements() {
         "muniment.v1.LedgerService/GetRetention",
         "muniment.v1.LedgerService/GetStatistics",
         "muniment.v1.LedgerService/ListDossiers",
+        "muniment.v1.LedgerService/ListHolds",
         "muniment.v1.LedgerService/ListParties",
         "muniment.v1.LedgerService/ListProposals",
         "muniment.v1.LedgerService/ListRecords",

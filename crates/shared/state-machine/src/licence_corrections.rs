@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use muniment_core::correction::replaces_value;
 use muniment_core::v1::record::Body;
 use muniment_core::{BureauNumber, Kind, LeafIndex, Verdict, spelling, v1};
 
@@ -105,7 +106,7 @@ impl LicenceCorrections {
 
     /// `chain` leads from the newest correction to the one that names the decision.
     fn insert(&mut self, bureau: BureauNumber, decision: LeafIndex, kind: Kind, chain: &[v1::Corrected]) {
-        let naming = chain.iter().find(|link| !matches!(&*link.field, "value" | "corrected.value"));
+        let naming = chain.iter().find(|link| !replaces_value(&link.field));
         let Some(field) = naming.and_then(|link| Field::named(kind, &link.field)) else { return };
         let Some(value) = field.parse(&chain[0].value) else { return };
 

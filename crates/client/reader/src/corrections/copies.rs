@@ -6,12 +6,10 @@
 use std::collections::BTreeSet;
 
 use muniment_client::LedgerRecord;
+use muniment_core::correction::repetition_key;
 use muniment_core::record::is_import_stream;
-use muniment_core::v1::Record;
-use muniment_core::v1::record::Body;
-use muniment_core::{BureauNumber, Flag, Hash, LeafIndex, RulesVersion, Stub, Suite, UnixMillis, Verdict};
+use muniment_core::{BureauNumber, Flag, Hash, LeafIndex, RulesVersion, Stub, UnixMillis, Verdict};
 use muniment_state_machine::rules::Rechecked;
-use prost::Message as _;
 
 /// The flags with which an unrecognised retry would be a second misuse.
 pub const MISUSE: Verdict = Rechecked::FLAGS.with(Flag::A10);
@@ -30,18 +28,6 @@ pub fn is_late_misuse(found: &LedgerRecord) -> bool {
         && !stub.verdict.has(Flag::S04)
         && stub.accepted_at.0.abs_diff(stub.occurred_at.0) > LATE_MS
         && !record.stream.as_ref().is_some_and(|stream| is_import_stream(&stream.id))
-}
-
-/// A digest that is equal for a report and its retries. `None` unless the record reports a side of an
-/// exchange, because only an exchange ID shows that two equal records are about one event.
-#[must_use]
-pub fn repetition_key(record: &Record) -> Option<Hash> {
-    let Record { submitter, occurred_at, .. } = *record;
-    let body = record.body.as_ref().filter(|body| {
-        matches!(body, Body::AccessExecuted(_) | Body::DataDelivered(_) | Body::DeliveryAcknowledged(_))
-    })?;
-    let compared = Record { submitter, occurred_at, body: Some(body.clone()), ..Record::default() };
-    Some(Suite::Blake3.hash(&[&compared.encode_to_vec()]))
 }
 
 /// What flag S04 compares. `None` if the record is withheld, or is no report.

@@ -6,6 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use data_encoding::HEXLOWER_PERMISSIVE;
 use muniment_client::LedgerRecord;
+use muniment_core::correction::{IDENTIFIER_FIELDS, spelled};
 use muniment_core::v1::record::Body;
 use muniment_core::v1::{Record, Time};
 use muniment_core::{UnixMillis, spelling};
@@ -17,9 +18,6 @@ use prost_reflect::{
 
 use super::Correction;
 use crate::words::kind_name;
-
-/// The fields that hold a `scheme:value`, and are spelled as such.
-const IDENTIFIERS: [&str; 6] = ["provider", "consumer", "data_set", "issuer", "relying", "licence"];
 
 impl Correction {
     /// A version of `found` with this correction applied. `None` if it names no field that can be corrected,
@@ -98,7 +96,7 @@ fn set(message: &mut DynamicMessage, path: &[&str], text: &str) -> Option<()> {
 fn scalar(field: &FieldDescriptor, text: &str) -> Option<Value> {
     let text = spelled(field.name(), text);
     Some(match field.kind() {
-        Kind::String if IDENTIFIERS.contains(&field.name()) && spelling::identifier(&text).is_err() => {
+        Kind::String if IDENTIFIER_FIELDS.contains(&field.name()) && spelling::identifier(&text).is_err() => {
             return None;
         }
         Kind::String => Value::String(text),
@@ -116,13 +114,6 @@ fn scalar(field: &FieldDescriptor, text: &str) -> Option<Value> {
         }
         _ => return None,
     })
-}
-
-/// Text as a record would spell it in a field.
-pub fn spelled(field: &str, text: &str) -> String {
-    let text = spelling::text(text);
-    let identifier = IDENTIFIERS.contains(&field).then(|| spelling::identifier(&text).ok()).flatten();
-    identifier.unwrap_or_else(|| text.into_owned())
 }
 
 /// The values of a list, sorted. It may be written with spaces, with commas, or as JSON.

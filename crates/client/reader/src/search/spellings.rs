@@ -1,13 +1,10 @@
 //! Names and IDs that people type, in the spelling of records. A mistyped value would get an empty answer
 //! that is proven complete, so one that no record can have is refused.
 
-use std::fmt::Write as _;
-
 use muniment_core::identifier::Identifier;
 use muniment_core::personal_data::PersonalData;
 use muniment_core::{personal_data, spelling};
 use muniment_io::UsageError;
-use unicode_normalization::UnicodeNormalization as _;
 
 use crate::{Bureaus, Parties};
 
@@ -59,18 +56,11 @@ impl Spellings {
         }
     }
 
-    /// The spellings to search for. `with_earlier` adds those that releases before 0.3.0 imported unchanged:
-    /// decomposed accents, a web server's escapes, and no-break and ideographic spaces.
+    /// The spellings to search for. `with_earlier` adds the [`spelling::earlier_spellings`].
     pub fn searched(&self, with_earlier: bool) -> Vec<String> {
         let mut all = self.0.clone();
         for spelled in self.0.iter().filter(|_| with_earlier) {
-            let earlier = [
-                spelled.nfd().collect(),
-                as_logged(spelled),
-                spelled.replace("%20", "%C2%A0"),
-                spelled.replace("%20", "%E3%80%80"),
-            ];
-            for other in earlier {
+            for other in spelling::earlier_spellings(spelled) {
                 let is_possible = Identifier::parse(&other).is_ok() || other.len() <= EXCHANGE_BYTES_MAX;
                 if is_possible && !all.contains(&other) {
                     all.push(other);
@@ -84,18 +74,6 @@ impl Spellings {
     pub fn choose(&self, is_known: impl Fn(&String) -> bool) -> String {
         self.searched(true).into_iter().find(is_known).unwrap_or_else(|| self.0[0].clone())
     }
-}
-
-/// Escapes non-ASCII bytes as nginx does in its logs.
-fn as_logged(text: &str) -> String {
-    text.bytes().fold(String::new(), |mut logged, byte| {
-        if byte.is_ascii() {
-            logged.push(byte.into())
-        } else {
-            write!(logged, "\\x{byte:02X}").unwrap_or_default()
-        }
-        logged
-    })
 }
 
 #[cfg(test)]

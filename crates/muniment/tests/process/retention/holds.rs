@@ -54,10 +54,10 @@ fn assert_kept(ledger: &AgingLedger, code: &str, obstacle: &str) {
     assert_eq!(ledger.segments(&format!("{code}/data"))[0], 0, "{code}: {obstacle}");
 }
 
-fn wait_alarm(ledger: &AgingLedger, code: &str, is_listed: bool) {
-    wait_until(&format!("{code} lists {ALARM}: {is_listed}"), || {
+pub(super) fn wait_alarm(ledger: &AgingLedger, code: &str, alarm: &str, is_listed: bool) {
+    wait_until(&format!("{code} lists {alarm}: {is_listed}"), || {
         let metrics = ledger.bureaus.page(code, "/metrics");
-        metrics.contains("muniment_runs 1") && metrics.contains(ALARM) == is_listed
+        metrics.contains("muniment_runs 1") && metrics.contains(alarm) == is_listed
     });
 }
 
@@ -77,14 +77,14 @@ fn cases_holds_and_the_setting_keep_reports_and_no_answer_omits_a_deleted_one() 
     ledger.bureaus.start_with("wuhu", "--set disk.keep_expired=true");
     ledger.adopt_floor(3);
     for code in CODES {
-        wait_alarm(&ledger, code, true);
+        wait_alarm(&ledger, code, ALARM, true);
     }
 
     // Hefei's member misses the rest of the notice, which ends without a write.
     ledger.bureaus.stop("hefei");
     let case = ledger.submit("wuhu", json!({"case_opened": {"leaves": [near], "ground": "Complaint"}}));
     ledger.advance(31);
-    wait_alarm(&ledger, "bozhou", false);
+    wait_alarm(&ledger, "bozhou", ALARM, false);
     ledger.bureaus.start("hefei");
     assert_kept(&ledger, "hefei", &format!("the case of bureau 3 at leaf {case}"));
 

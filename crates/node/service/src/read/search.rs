@@ -31,7 +31,7 @@ pub(crate) fn search(
 }
 
 /// As [`search`], for the matches that `is_shown` accepts. The page's end reveals no other.
-pub(super) fn search_among(
+pub(crate) fn search_among(
     index: &SecondaryIndex,
     view: &LedgerView,
     question: &v1::Question,

@@ -385,6 +385,10 @@ async fn reveals(scene: &Scene, client: &mut Ledger, call: &str, name: &str) -> 
             assert!(is_out_of_scope(&client.count_holdings(v1::CountHoldingsRequest::default()).await, name));
             return None;
         }
+        "ListHolds" => {
+            assert!(is_out_of_scope(&client.list_holds(v1::ListHoldsRequest::default()).await, name));
+            return None;
+        }
         // The test of the kinds covers these.
         "GetRecord" | "ListRecords" | "WatchRecords" | "GetReceipt" => return None,
         "Submit" | "SubmitEach" | "SubmitBatch" | "SubmitStream" => return None,

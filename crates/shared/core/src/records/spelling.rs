@@ -95,6 +95,30 @@ pub fn spellings(raw: &str) -> Result<Vec<String>, IdentifierError> {
     }
 }
 
+/// The spellings that releases before 0.3.0 imported unchanged, for a name in its canonical spelling: decomposed
+/// accents, a web server's escapes, and no-break and ideographic spaces.
+#[must_use]
+pub fn earlier_spellings(spelled: &str) -> [String; 4] {
+    [
+        spelled.nfd().collect(),
+        as_logged(spelled),
+        spelled.replace("%20", "%C2%A0"),
+        spelled.replace("%20", "%E3%80%80"),
+    ]
+}
+
+/// Escapes non-ASCII bytes as nginx does in its logs.
+fn as_logged(text: &str) -> String {
+    text.bytes().fold(String::new(), |mut logged, byte| {
+        if byte.is_ascii() {
+            logged.push(byte.into())
+        } else {
+            write!(logged, "\\x{byte:02X}").unwrap_or_default()
+        }
+        logged
+    })
+}
+
 /// Encodes white space, controls, and each `%` or `/` at which `is_reserved` holds for the rest of the text.
 fn escape_where(text: &str, is_reserved: impl Fn(&str) -> bool) -> String {
     if text.bytes().all(|byte| byte.is_ascii_graphic() && !matches!(byte, b'%' | b'/')) {
