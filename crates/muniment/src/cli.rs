@@ -25,6 +25,7 @@ use crate::commands::evidence::EvidenceCommand;
 use crate::commands::explore::ExploreArguments;
 use crate::commands::finding::FindingCommand;
 use crate::commands::flag::FlagCommand;
+use crate::commands::hold::HoldCommand;
 use crate::commands::key::KeyCommand;
 use crate::commands::licence::LicenceCommand;
 use crate::commands::member::MemberCommand;
@@ -203,6 +204,9 @@ pub(crate) enum Command {
     /// Propose the deletion of old reports, and show how far it has come.
     #[command(subcommand)]
     Retention(RetentionCommand),
+    /// Set, list and lift legal holds, which keep reports from being deleted.
+    #[command(subcommand)]
+    Hold(HoldCommand),
     /// Invite, replace and remove members. Requires an administrator's certificate.
     #[command(subcommand)]
     Member(MemberCommand),

@@ -19,6 +19,7 @@ pub(crate) mod explore;
 pub(crate) mod finding;
 pub(crate) mod flag;
 mod follow_up;
+pub(crate) mod hold;
 pub(crate) mod key;
 pub(crate) mod licence;
 pub(crate) mod listing;
@@ -193,6 +194,7 @@ async fn subcommand(
         Command::Flag(subcommand) => flag::run(client, subcommand).await,
         Command::Proposal(subcommand) => proposal::run(client, subcommand).await,
         Command::Retention(subcommand) => Box::pin(retention::run(client, subcommand)).await,
+        Command::Hold(subcommand) => hold::run(client, subcommand).await,
         Command::Cluster(subcommand) => cluster::run(client, subcommand).await,
         Command::Member(subcommand) => Box::pin(member::run(connection, client, subcommand)).await,
         Command::Trust(TrustCommand::Online(subcommand)) => trust::run(connection, client, subcommand).await,

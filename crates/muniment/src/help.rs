@@ -17,7 +17,7 @@ const GROUPS: [(&str, &[&str]); 9] = [
     ("Record commands", &["record", "query", "receipt", "verify", "explore"]),
     ("Audit commands", &["finding", "case", "report", "flag", "tag", "audit", "checkpoint"]),
     ("Evidence commands", &["anchor", "evidence"]),
-    ("Governance commands", &["proposal", "bureau", "party", "outside", "calendar", "retention"]),
+    ("Governance commands", &["proposal", "bureau", "party", "outside", "calendar", "retention", "hold"]),
     ("Operator commands", &["cluster", "member", "certificate", "key", "bridge"]),
     ("Setup commands", &["context", "trust", "mapping"]),
     ("Demo and test commands", &["demo", "bench", "generate"]),
@@ -46,6 +46,12 @@ const EXAMPLES: &[(&str, &str)] = &[
     ("recall issue", "muniment recall issue --to bozhou --due 2027-06-30 --reason 'Project ended'"),
     ("calendar propose", "muniment calendar propose 2026 --holiday 10-01..10-07 --working 10-10"),
     ("retention propose", "muniment --context hefei-admin retention propose --years 3"),
+    (
+        "hold set",
+        "muniment hold set --data-set vaccinations --ground 'Pending lawsuit'\n\
+         muniment hold set --authorisation 3 --ground 'Audit' --dry-run",
+    ),
+    ("hold lift", "muniment hold lift 17 --ground Settled"),
     ("record submit", "muniment record submit access.json --receipt receipt.txt"),
     (
         "record import",

@@ -1,5 +1,7 @@
 //! `muniment retention`: the floor below which members delete reports.
 
+mod preview;
+
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context as _, bail};
@@ -15,6 +17,7 @@ use muniment_proto::v1::{Floor, GetRetentionResponse};
 use muniment_reader::{DAY_MS, floor, require_rules};
 use serde::Serialize;
 
+use self::preview::FloorPreview;
 use super::{proposal, stale};
 use crate::exit::{Exit, Missing};
 use crate::options::OutputFormat;
@@ -25,11 +28,12 @@ pub(crate) enum RetentionCommand {
     /// Propose that older reports are deleted permanently. Requires an administrator's certificate.
     ///
     /// The floor takes effect 30 days after a majority has approved it with `muniment proposal approve`. It does
-    /// not move by itself: propose a new one each year.
+    /// not move by itself: propose a new one each year. The command shows what your member would delete, and the
+    /// holds and cases that keep reports.
     Propose(ProposeArguments),
     /// Propose to cancel the floor whose notice has not ended. Requires an administrator's certificate.
     Cancel(Output),
-    /// Show the floors, the member's oldest report, and what prevents its deletion.
+    /// Show the floors, what the member has deleted and will delete, and the holds and cases that keep reports.
     Status(Output),
 }
 
@@ -105,19 +109,26 @@ pub(super) fn in_words(before: UnixMillis) -> String {
     format!("delete the reports accepted before {}, and no others", utc(before))
 }
 
-/// What an approver must know, if a proposal lets more reports expire. A cancellation does not.
+/// If a proposal lets more reports expire, prints what it would delete, and returns what an approver must consent
+/// to. A cancellation needs neither.
 pub(super) async fn notice(client: &Client, body: &Body) -> anyhow::Result<Option<String>> {
     let Some(Proposed { before, .. }) = retention::proposed(body) else { return Ok(None) };
-    let in_force = client.floor(Freshness::Linearizable).await?;
+    if before <= client.floor(Freshness::Linearizable).await? {
+        return Ok(None);
+    }
 
-    Ok((before > in_force).then(|| {
-        format!(
-            "30 days after a majority has approved this, members PERMANENTLY DELETE the reports that were accepted \
-             before {}. Clients' queries for reports must then name an accepted period from that time on, or they \
-             fail with PRUNED",
-            utc(before)
-        )
-    }))
+    let preview = Box::pin(FloorPreview::read(client, before)).await?;
+    for (name, text) in preview.lines() {
+        console::note(format_args!("{name}: {text}"))?;
+    }
+    preview.note_warnings()?;
+
+    Ok(Some(format!(
+        "30 days after a majority has approved this, members PERMANENTLY DELETE the reports that were accepted \
+         before {}. Clients' queries for reports must then name an accepted period from that time on, or they \
+         fail with PRUNED",
+        utc(before)
+    )))
 }
 
 /// Says that a command leaves out the expired reports, if there are any.
@@ -142,6 +153,9 @@ struct StatusJson {
     oldest_report: Option<String>,
     oldest_report_ms: u64,
     obstacle: Option<String>,
+    /// Under the pending floor, or else the one in force.
+    #[serde(flatten)]
+    preview: FloorPreview,
 }
 
 #[derive(Serialize)]
@@ -169,6 +183,9 @@ async fn status(client: &Client, output: OutputFormat) -> anyhow::Result<Exit> {
     let GetRetentionResponse { floor, pending, kept_from_ms, oldest_report_ms, obstacle, .. } =
         client.retention(stale::freshness()).await?;
 
+    let latest_floor = UnixMillis(pending.or(floor).map_or(0, |floor| floor.before_ms));
+    let preview = Box::pin(FloorPreview::read(client, latest_floor)).await?;
+
     let time = |ms| (ms != 0).then(|| utc(UnixMillis(ms)));
     let status = StatusJson {
         floor: floor.map(FloorJson::of),
@@ -178,6 +195,7 @@ async fn status(client: &Client, output: OutputFormat) -> anyhow::Result<Exit> {
         oldest_report: time(oldest_report_ms),
         oldest_report_ms,
         obstacle: (!obstacle.is_empty()).then_some(obstacle),
+        preview,
     };
 
     let or_none = |text: Option<String>| text.unwrap_or_else(|| "none".to_owned());
@@ -188,8 +206,10 @@ async fn status(client: &Client, output: OutputFormat) -> anyhow::Result<Exit> {
         ("oldest report", or_none(status.oldest_report.clone())),
     ];
     lines.extend(status.obstacle.clone().map(|obstacle| ("obstacle", obstacle)));
+    lines.extend(status.preview.lines());
 
     print_one(output, &lines, &status)?;
+    status.preview.note_warnings()?;
     Ok(Exit::Ok)
 }
 

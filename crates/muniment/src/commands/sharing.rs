@@ -45,13 +45,15 @@ pub(super) struct Writing {
 }
 
 #[derive(Serialize)]
-struct WrittenJson<'a> {
+struct WrittenJson<'a, D> {
     /// `None` in a dry run.
     #[serde(flatten)]
     result: Option<&'a OutcomeJson>,
     dry_run: bool,
     record: Value,
     warnings: &'a [String],
+    #[serde(flatten)]
+    details: &'a D,
 }
 
 impl Writing {
@@ -72,7 +74,19 @@ impl Writing {
         sharing: &Sharing<'_>,
         noun: &str,
         draft: Draft,
+        lines: Lines,
+    ) -> anyhow::Result<(Exit, Option<LeafIndex>)> {
+        self.write_detailed(sharing, noun, draft, lines, &()).await
+    }
+
+    /// As [`Self::write_leaf`], with the fields of `details` added to the JSON.
+    pub(super) async fn write_detailed(
+        &self,
+        sharing: &Sharing<'_>,
+        noun: &str,
+        draft: Draft,
         mut lines: Lines,
+        details: &(impl Serialize + Sync),
     ) -> anyhow::Result<(Exit, Option<LeafIndex>)> {
         let prepared = draft.prepare(sharing.client, sharing.read_point)?;
         let Draft { record, warnings, if_repeated, is_dated } = draft;
@@ -88,7 +102,7 @@ impl Writing {
 
         let print = |outcome: String, record: &Record, result: Option<&OutcomeJson>| {
             let record = proto_json::to_json("muniment.v1.Record", record)?;
-            let json = WrittenJson { result, dry_run: self.dry_run, record, warnings: &warnings };
+            let json = WrittenJson { result, dry_run: self.dry_run, record, warnings: &warnings, details };
 
             let mut all = [&[("recorded", outcome)][..], &lines].concat();
             if let Some(result) = result {

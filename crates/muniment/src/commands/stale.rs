@@ -17,6 +17,7 @@ use super::calendar::CalendarCommand;
 use super::case::CaseCommand;
 use super::catalogue::CatalogueCommand;
 use super::finding::FindingCommand;
+use super::hold::HoldCommand;
 use super::licence::LicenceCommand;
 use super::party::PartyCommand;
 use super::record::RecordCommand;
@@ -55,6 +56,7 @@ pub(super) const fn applies_to(command: &Command) -> bool {
                 LicenceCommand::Check(_) | LicenceCommand::Show(_) | LicenceCommand::Unknown(_)
             )
             | Command::Bureau(BureauCommand::List(_))
+            | Command::Hold(HoldCommand::List(_))
             | Command::Party(PartyCommand::List(_))
             | Command::Tag(TagArguments { command: Some(TagCommand::Usage(_)), .. })
             | Command::Flag(_)

@@ -32,6 +32,7 @@ mod draft;
 mod error;
 pub mod grant;
 mod history;
+pub mod hold;
 pub mod licence;
 mod limits;
 mod names;

@@ -1,12 +1,18 @@
 //! What remains after a deletion, and what does not.
 
 use std::fs;
+use std::path::{Path, PathBuf};
 
-use muniment_core::v1::AccessExecuted;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use muniment_core::v1::record::Body;
+use muniment_core::v1::{AccessExecuted, LicenceUse, LicenceUsed, Record, Side, SubjectsListed, Visibility};
+use muniment_core::{Suite, hex};
 use serde_json::{Value, json};
 
+use super::copies::{REPLICA_DATA, create, start_replica};
 use super::{AgingLedger, CONSUMER, DATA_SET, History, LICENCE, NEW_MARKER, OLD_MARKER};
-use crate::bureaus::{FOUNDERS, RECOVERY, block};
+use crate::bureaus::{FOUNDERS, RECOVERY, block, wait_until};
 use crate::ledger::json;
 
 /// Hefei's service reports an access through Bozhou's member, for which it must sign with its bound key.
@@ -110,4 +116,101 @@ fn the_text_of_a_deleted_report_is_in_no_file_of_a_member_or_its_backup() {
     ledger.run(&back_up).expect_code(0);
     assert_eq!(ledger.files_with("backup", OLD_MARKER), [""; 0]);
     assert!(!ledger.files_with("backup", NEW_MARKER).is_empty());
+}
+
+fn tag_of(person: &str) -> Vec<u8> {
+    Suite::Blake3.hash(&[person.as_bytes()]).0.to_vec()
+}
+
+/// Writes each kind of report that can have a tag, all about one person. Returns their leaves.
+fn write_tagged_reports(ledger: &AgingLedger, person: &str) -> Vec<u64> {
+    let tag = tag_of(person);
+    let access = |name: &str| AccessExecuted {
+        exchange: format!("{person}-{name}"),
+        subjects: 1,
+        subject_tags: vec![tag.clone()],
+        ..ledger.access()
+    };
+    let with_body = |body| Record { body: Some(body), ..ledger.report(ledger.access()) };
+
+    let listed = SubjectsListed {
+        exchange: format!("{person}-plain"),
+        side: Side::Provider.into(),
+        subject_set: vec![7; 32],
+        subject_tags: vec![tag.clone()],
+    };
+    let used = LicenceUsed {
+        licence: LICENCE.to_owned(),
+        issuer: "bureau:hefei".to_owned(),
+        relying: CONSUMER.to_owned(),
+        holder_tag: tag.clone(),
+        mode: LicenceUse::Shown.into(),
+        ..LicenceUsed::default()
+    };
+
+    ledger.write(&[
+        ledger.report(access("plain")),
+        ledger.report(AccessExecuted { rows: 1_000_000, ..access("large") }),
+        ledger.report(AccessExecuted { consumer: "org:stranger".to_owned(), ..access("flagged") }),
+        Record { visibility: Visibility::Hidden.into(), supervisor: 1, ..ledger.report(access("hidden")) },
+        with_body(Body::SubjectsListed(listed)),
+        with_body(Body::LicenceUsed(used)),
+    ])
+}
+
+/// The files at or below a path that have a person's tag: raw, in hexadecimal or in base64.
+fn files_with_tag(path: &Path, person: &str) -> Vec<PathBuf> {
+    if let Ok(entries) = fs::read_dir(path) {
+        return entries.flatten().flat_map(|entry| files_with_tag(&entry.path(), person)).collect();
+    }
+
+    let tag = tag_of(person);
+    let mut forms = vec![hex(&tag).into_bytes(), hex(&tag).to_uppercase().into_bytes(), tag.clone()];
+    // Within a longer value, the tag may begin at any byte of a group of three.
+    forms.extend((0..3).map(|skipped| STANDARD.encode(&tag[skipped..][..30]).into_bytes()));
+
+    // A running node may remove a file between its listing and its search.
+    let bytes = fs::read(path).unwrap_or_default();
+    let has_tag = forms.iter().any(|form| memchr::memmem::find(&bytes, form).is_some());
+    Vec::from_iter(has_tag.then(|| path.to_owned()))
+}
+
+#[test]
+fn the_tag_of_a_deleted_report_is_in_no_file_of_a_node_or_a_backup_though_a_case_named_it() {
+    let mut case = 0;
+    let on_first_day = |ledger: &mut AgingLedger| {
+        ledger.appoint("hefei", &["ROLE_SUPERVISOR"]);
+        let leaves = write_tagged_reports(ledger, "old");
+        ledger.run(&format!("muniment record correct {} rows 2", leaves[0])).expect_code(0);
+
+        case = ledger.submit("hefei", json!({"case_opened": {"leaves": leaves, "ground": "Misuse"}}));
+        ledger.run(&format!("muniment query --subject-tag {}", hex(&tag_of("old")))).expect_code(0);
+    };
+    let Some(mut history) = History::with(&FOUNDERS[..2], on_first_day) else { return };
+    let ledger = &mut history.ledger;
+    ledger.submit("hefei", json!({"case_closed": {"case": {"index": case}, "result": "RESULT_UPHELD"}}));
+    write_tagged_reports(ledger, "new");
+
+    ledger.bureaus.set_up_replica();
+    start_replica(ledger, "--set state.spill_bytes=4096");
+    create(ledger, "hefei", "backup").expect_code(0);
+
+    let root = ledger.bureaus.root.path().to_owned();
+    let copies = ["hefei/data", "bozhou/data", REPLICA_DATA, "backup"];
+    for copy in copies {
+        assert!(!files_with_tag(&root.join(copy), "old").is_empty(), "{copy}");
+    }
+
+    history.delete();
+    history.ledger.wait_deleted(REPLICA_DATA, 0);
+    for code in &FOUNDERS[..2] {
+        wait_until("the deletion has ended", || history.ledger.status(code)["obstacle"].is_null());
+    }
+    create(&history.ledger, "hefei", "backup").expect_code(0);
+
+    // The root also has the nodes' logs, and the commands' own files.
+    assert_eq!(files_with_tag(&root, "old"), [Path::new(""); 0]);
+    for copy in copies {
+        assert!(!files_with_tag(&root.join(copy), "new").is_empty(), "{copy}");
+    }
 }

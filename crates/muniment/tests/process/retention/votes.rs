@@ -12,8 +12,8 @@ use crate::ledger::json;
 
 const GUIDE: &str = include_str!("../../../../../docs/operate/retention.md");
 
-/// Hefei runs a block of the guide that writes a record. Returns its leaf.
-fn submit(ledger: &AgingLedger, label: &str) -> u64 {
+/// Hefei runs a block of the guide that writes or lists a record. Returns its leaf.
+fn run_block(ledger: &AgingLedger, label: &str) -> u64 {
     let output = ledger.run(block(GUIDE, label)).expect_code(0).stdout;
     output.split_whitespace().find_map(|word| word.parse().ok()).expect(&output)
 }
@@ -57,12 +57,12 @@ fn only_a_majority_s_floor_deletes_and_only_after_its_notice() {
     assert_nothing_is_deleted(&history);
 
     // One bureau alone.
-    submit(&history.ledger, "propose");
+    run_block(&history.ledger, "propose");
     history.ledger.pass_notice();
     assert_nothing_is_deleted(&history);
 
     // A majority, which cancels on the last day of the notice.
-    approve(&history.ledger, submit(&history.ledger, "propose"));
+    approve(&history.ledger, run_block(&history.ledger, "propose"));
     history.ledger.advance(29);
     history.ledger.write_reports("last-day", 1);
     for code in FOUNDERS {
@@ -70,12 +70,12 @@ fn only_a_majority_s_floor_deletes_and_only_after_its_notice() {
     }
     assert_nothing_is_deleted(&history);
 
-    approve(&history.ledger, submit(&history.ledger, "cancel"));
+    approve(&history.ledger, run_block(&history.ledger, "cancel"));
     history.ledger.pass_notice();
     assert_nothing_is_deleted(&history);
 
     // A majority that stands by it.
-    approve(&history.ledger, submit(&history.ledger, "propose"));
+    approve(&history.ledger, run_block(&history.ledger, "propose"));
     assert_nothing_is_deleted(&history);
     history.ledger.pass_notice();
     for code in FOUNDERS {
@@ -104,13 +104,14 @@ fn a_clock_that_jumps_ten_years_deletes_nothing_beyond_the_floor() {
 #[test]
 fn the_guide_s_hold_keeps_reports_until_it_is_lifted() {
     let Some(History { mut ledger, .. }) = History::before_deletion(&FOUNDERS[..1]) else { return };
-    let hold = submit(&ledger, "hold");
+    let hold = run_block(&ledger, "hold");
     ledger.adopt_floor(3);
     ledger.pass_notice();
 
     let obstacle = format!("legal hold of bureau 1 at leaf {hold}");
     wait_until(&obstacle, || ledger.run(block(GUIDE, "status")).expect_code(0).stdout.contains(&obstacle));
     assert_eq!(ledger.segments("hefei/data")[0], 0);
+    assert_eq!(run_block(&ledger, "list"), hold);
 
     ledger.run(&format!("HOLD={hold}\n{}", block(GUIDE, "lift"))).expect_code(0);
     ledger.wait_deleted("hefei/data", 0);
