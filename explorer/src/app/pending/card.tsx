@@ -13,7 +13,6 @@ import { useText } from "../../ui/preferences";
 import { useLoad } from "../../ui/use-load";
 import { callLocal, problemOf } from "../data/api";
 import type { Problem } from "../data/api";
-import { useLedger } from "../data/ledger";
 import type { Application, Item, Pending } from "../generated/json";
 import { Loaded, ProblemNotice } from "../loaded";
 import { reloadPage, thingHref } from "../route";
@@ -21,7 +20,7 @@ import { WishFacts } from "../sharing/facts";
 import { readRecord } from "../write/calls";
 import { Differences } from "../write/differences";
 import { DraftRecord } from "../write/draft-record";
-import { WriteButton } from "../write/host";
+import { OfferedActions } from "../write/offers";
 import type { Task, WriteRoute } from "../write/task";
 import { matterOf, readBackground } from "./background";
 import type { Background } from "./background";
@@ -74,7 +73,6 @@ function AnsweredApplication({ of, items }: { of: Application; items: readonly I
 
 function WaitingWrite({ pending, record, background }: Shown & { background: Background }): JSX.Element {
   const text = useText(PENDING_TEXT);
-  const isOwn = useLedger().context.console?.subject === pending.preparer;
   const { application, ...known } = background;
   const { items } = known;
 
@@ -96,12 +94,11 @@ function WaitingWrite({ pending, record, background }: Shown & { background: Bac
   return (
     <>
       {write}
-      <div class="actions write-actions">
-        {!isOwn && <WriteButton label={text.review} {...task} />}
+      <OfferedActions actions={[{ label: text.review, ...task }]}>
         <DiscardButton id={pending.id} items={items}>
           {write}
         </DiscardButton>
-      </div>
+      </OfferedActions>
     </>
   );
 }

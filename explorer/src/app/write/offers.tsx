@@ -1,6 +1,6 @@
 // Shows a form's button only if the console offers that form. No page judges roles, scopes or states itself.
 
-import type { ComponentProps, JSX } from "preact";
+import type { ComponentChildren, ComponentProps, JSX } from "preact";
 
 import { ACTION_TEXT } from "../../text/write";
 import { useText } from "../../ui/preferences";
@@ -57,25 +57,33 @@ export function useOffers(forms: readonly Form[]): Load<Offers> {
   return load.value.key === key ? { state: "ready", value: load.value.offers } : { state: "loading" };
 }
 
+interface Props {
+  actions: readonly Action[];
+  /** Further buttons of the same row, which open no form. */
+  children?: ComponentChildren;
+}
+
 /** The buttons of those actions that the console offers. */
-export function OfferedActions({ actions }: { actions: readonly Action[] }): JSX.Element | null {
+export function OfferedActions({ actions, children }: Props): JSX.Element | null {
   const text = useText(ACTION_TEXT);
   const load = useOffers(actions.map(({ form, target }) => form ?? target));
-
   if (load.state === "loading") return <span hidden aria-busy />;
-  if (load.state === "failed") {
-    return (
-      <div class="actions write-actions">
+
+  const buttons = actions.flatMap((action, position) => {
+    const offer = load.state === "ready" && load.value[position];
+    return offer ? <WriteButton key={action.label} {...action} offer={offer} /> : [];
+  });
+  if (load.state === "ready" && buttons.length === 0 && !children) return null;
+
+  return (
+    <div class="actions write-actions">
+      {load.state === "failed" && (
         <button type="button" onClick={load.retry}>
           {text.notLoaded}
         </button>
-      </div>
-    );
-  }
-
-  const buttons = actions.flatMap((action, position) => {
-    const offer = load.value[position];
-    return offer ? <WriteButton key={action.label} {...action} offer={offer} /> : [];
-  });
-  return buttons.length > 0 ? <div class="actions write-actions">{buttons}</div> : null;
+      )}
+      {buttons}
+      {children}
+    </div>
+  );
 }

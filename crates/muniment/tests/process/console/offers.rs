@@ -183,6 +183,32 @@ impl Table {
         }
     }
 
+    fn add_waiting_writes(&mut self, console: &Console) {
+        console.edit("[staff]", "second_person = 'all'\n[staff]");
+
+        for state in ["waiting", "discarded", "its preparer has left"] {
+            let preparer = state.replace(' ', "-");
+            console.add_person(&preparer, &[HEALTH]);
+
+            let terms = json!({"purposes": [state]});
+            let grant =
+                json!({"data_set": "dataset:health", "seen": LATEST, "grantee": "wuhu", "terms": terms});
+            console.call(&preparer, "confirm", &console.prepare(&preparer, "grant", &grant)).ok();
+
+            let all = console.call(&preparer, "pending", &json!({})).ok();
+            let own = list(&all).iter().find(|pending| pending["preparer"] == subject(&preparer)).unwrap();
+            let pending = json!({"pending": own["id"]});
+            self.add("second-confirmation", state, &pending, json!({}));
+
+            let form = json!([with(pending.clone(), json!({"route": "second-confirmation"}))]);
+            assert_eq!(console.call(&preparer, "offers", &form).ok(), json!([null]));
+            if state == "discarded" {
+                console.call(&preparer, "discard", &pending).ok();
+            }
+        }
+        console.edit(&subject("its-preparer-has-left"), "somebody-else");
+    }
+
     /// The clinic claims that somebody used its data without a grant.
     fn add_findings(&mut self) {
         let reply = json!({"answer": "accept", "text": "", "seen": LATEST});
@@ -295,10 +321,12 @@ impl<'a> Callers<'a> {
 
 #[test]
 fn each_form_is_offered_exactly_where_preparing_it_succeeds() {
-    let table = Table::new();
+    let mut table = Table::new();
     let hefei = Console::start_as(&table.bureaus, "hefei", "clerk", "");
     let bozhou = Console::start_as(&table.bureaus, "bozhou", "console", "");
     let wuhu = Console::start_as(&table.bureaus, "wuhu", "clerk", "");
+    table.add_waiting_writes(&hefei);
+
     let scopes = [
         (&hefei, None),
         (&hefei, Some(HEALTH)),
@@ -330,7 +358,7 @@ fn each_form_is_offered_exactly_where_preparing_it_succeeds() {
     }
 
     let routes = WRITES.iter().filter_map(|(route, _)| route.strip_prefix("prepare/"));
-    assert_eq!(offered, routes.filter(|route| *route != "second-confirmation").collect());
+    assert_eq!(offered, BTreeSet::from_iter(routes));
 
     // Agreement alone would also hold if both allowed too much.
     for (route, expected) in [
@@ -340,6 +368,7 @@ fn each_form_is_offered_exactly_where_preparing_it_succeeds() {
         ("approve", &["received"]),
         ("refuse", &["not shared", "received"]),
         ("resume", &["suspended"]),
+        ("second-confirmation", &["waiting"]),
         (
             "amend",
             &["amended later", "in force", "resumed later", "revoked later", "suspended", "suspended later"],

@@ -22,7 +22,7 @@ use super::follow_up::{DEADLINE_MS_MAX, check_new_case, check_opener, check_supe
 use super::grants::own_grant;
 use super::prepare::Action;
 use super::settings::Role;
-use super::{Console, Shared, applications, catalogue, follow_up, grants, requests};
+use super::{Console, Shared, applications, catalogue, follow_up, grants, requests, second_person};
 use crate::api::respond;
 use crate::failure::{Failure, FailureClass, invalid};
 
@@ -53,6 +53,7 @@ enum SharingForm {
     Revoke { grant: u64 },
     AnswerObjection { objection: u64 },
     ConfirmRecall { recall: u64 },
+    SecondConfirmation { pending: String },
 }
 
 #[derive(Deserialize)]
@@ -117,7 +118,8 @@ pub(super) async fn offers(
     if !of_sharing.is_empty() {
         let sharing = console.api.sharing().await?;
         for (position, form) in of_sharing {
-            offers[position] = unless_refused(Box::pin(form.judge(&console, &sharing)).await)?.flatten();
+            offers[position] =
+                unless_refused(Box::pin(form.judge(&console, &staff, &sharing)).await)?.flatten();
         }
     }
 
@@ -155,10 +157,11 @@ impl SharingForm {
             Self::Revoke { .. } => grants::Revoke::ROLE,
             Self::AnswerObjection { .. } => requests::AnswerObjection::ROLE,
             Self::ConfirmRecall { .. } => requests::ConfirmRecall::ROLE,
+            Self::SecondConfirmation { .. } => Role::Approver,
         }
     }
 
-    async fn judge(&self, console: &Console, sharing: &Sharing<'_>) -> Judged {
+    async fn judge(&self, console: &Console, staff: &Staff, sharing: &Sharing<'_>) -> Judged {
         let with_parties = |parties: Vec<String>| {
             (!parties.is_empty()).then_some(OfferJson { parties, ..OfferJson::default() })
         };
@@ -196,6 +199,9 @@ impl SharingForm {
             }
             Self::ConfirmRecall { recall } => {
                 Box::pin(sharing.confirm_recall(LeafIndex(*recall), Hash([0; 32]))).await?;
+            }
+            Self::SecondConfirmation { pending } => {
+                Box::pin(second_person::reviewable(console, staff, pending)).await?;
             }
         }
         Ok(Some(OfferJson::default()))

@@ -103,6 +103,21 @@ pub(super) async fn list(
     respond(&shown)
 }
 
+/// A write that waits, if this person can confirm it as the second.
+pub(super) async fn reviewable(console: &Console, staff: &Staff, id: &str) -> Result<Pending, Failure> {
+    let settings = console.settings()?.ok_or_else(not_pending)?;
+    let pending = {
+        let _turn = console.pending_turn.lock().await;
+        Box::pin(find_settled(console, staff, &PendingWrites::of(&settings), id)).await?
+    };
+
+    if let Some(ending) = pending.ending() {
+        return Err(has_ended(ending));
+    }
+    check_second_person(staff, &settings, &pending)?;
+    Ok(pending)
+}
+
 /// The second person's review.
 pub(super) async fn review(
     Extension(console): Shared,
@@ -111,19 +126,11 @@ pub(super) async fn review(
 ) -> Result<Response, Failure> {
     staff.need(Role::Approver)?;
     let Request { pending: id } = serde_json::from_slice(&body).map_err(invalid)?;
-    let settings = console.settings()?.ok_or_else(not_pending)?;
     let client = &console.api.client;
 
     // `settle` judges the changes up to this point, and the ledger those after it.
     let read_point = ReadPoint::read(client, console.api.freshness).await?;
-    let pending = {
-        let _turn = console.pending_turn.lock().await;
-        Box::pin(find_settled(&console, &staff, &PendingWrites::of(&settings), &id)).await?
-    };
-    if let Some(ending) = pending.ending() {
-        return Err(has_ended(ending));
-    }
-    check_second_person(&staff, &settings, &pending)?;
+    let pending = Box::pin(reviewable(&console, &staff, &id)).await?;
 
     let at = now();
     let mut record = only_record(&pending.write)?;
