@@ -40,8 +40,8 @@ pub(crate) struct SetArguments {
     /// Keep the reports about this data set, given by its code or title.
     #[arg(long, value_name = "NAME", group = "scope")]
     data_set: Option<String>,
-    /// The providing bureau, if several have a data set of that name.
-    #[arg(long, value_name = "BUREAU", conflicts_with_all = ["authorisation", "leaves"])]
+    /// The providing bureau or department, if several have a data set of that name.
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["authorisation", "leaves"])]
     provider: Option<String>,
     /// Keep the reports that cite this grant.
     #[arg(long, value_name = "LEAF", group = "scope")]

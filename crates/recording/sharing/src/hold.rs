@@ -23,7 +23,7 @@ pub enum HoldScope {
     DataSet {
         /// Its code or title.
         name: String,
-        /// The providing bureau, if several have a data set of that name.
+        /// The providing bureau or department, if several have a data set of that name.
         provider: Option<String>,
     },
     /// The reports that cite a grant.
@@ -73,7 +73,7 @@ impl Sharing<'_> {
         let mut hold = LegalHoldSet { ground, ..LegalHoldSet::default() };
         match scope {
             HoldScope::DataSet { name, provider } => {
-                let provider = provider.map(|provider| self.find_bureau(&provider)).transpose()?;
+                let provider = provider.map(|provider| self.find_provider(&provider)).transpose()?;
                 hold.data_set = self.data_set(&name, provider).await?.0;
             }
             HoldScope::Grant(grant) => hold.authorisation = Some(Leaf { index: grant.0 }),
