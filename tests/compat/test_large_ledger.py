@@ -54,8 +54,7 @@ class Growth(LargeLedgerTest):
 
     def admit_seventeenth(self):
         self.ledger.create("province")
-        # The option has no effect, and stays accepted.
-        self.ledger.approve([self.ledger.propose("invite", "province", "--over-16")], "--over-16")
+        self.ledger.approve([self.ledger.propose("invite", "province")])
         self.ledger.start_invited("province")
         self.ledger.members.append("province")
         self.ledger.wait_healthy()

@@ -103,23 +103,23 @@ class LargeLedger:
     def running_members(self) -> list[str]:
         return [code for code in self.members if code in self.processes]
 
-    def approve(self, leaves: Sequence[int], *options: str, voters: Sequence[str] = ()) -> None:
+    def approve(self, leaves: Sequence[int], voters: Sequence[str] = ()) -> None:
         """Completes the majority for the first voter's proposals, with one command for each other bureau."""
         for code in (voters or self.running_members())[1 : len(self.members) // 2 + 1]:
-            self.decide(code, "proposal", "approve", *map(str, leaves), *options)
+            self.decide(code, "proposal", "approve", *map(str, leaves))
 
-    def propose(self, command: str, code: str, *options: str, by: str = "") -> int:
+    def propose(self, command: str, code: str, by: str = "") -> int:
         request = f"{code}/keys/join-request"
-        return int(self.decide(by or self.running_members()[0], "member", command, request, *options)["leaf"])
+        return int(self.decide(by or self.running_members()[0], "member", command, request)["leaf"])
 
     def start_invited(self, code: str) -> None:
         self.finish(code, "--invitation", f"{code}.invitation")
         self.start(code)
 
-    def grow(self, codes: Sequence[str], *options: str) -> None:
+    def grow(self, codes: Sequence[str]) -> None:
         for code in codes:
             self.create(code)
-        self.approve([self.propose("invite", code, *options) for code in codes], *options)
+        self.approve([self.propose("invite", code) for code in codes])
 
         for code in codes:
             self.start_invited(code)

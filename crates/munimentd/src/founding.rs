@@ -59,9 +59,6 @@ pub(crate) struct BureauArguments {
     /// The host:port at which clients reach the node.
     #[arg(long)]
     pub(crate) client_address: String,
-    /// Without effect: new keys always get a ticket.
-    #[arg(long, hide = true)]
-    pub(crate) ticket: bool,
 }
 
 /// Arguments of `munimentd keys`.

@@ -45,7 +45,6 @@ func main() {
 	flag.StringVar(&s.listen, "listen", defaultAddress, "a loopback `address` with a port")
 	flag.StringVar(&s.muniment, "muniment", "", "the `path` of muniment (default: on PATH, or else beside this program)")
 	flag.BoolVar(&s.exact, "exact", false, "accept a damaged userCode, to find what was tagged with it")
-	flag.Bool("proven", false, "has no effect: no other bureau may see a person's tags")
 	flag.DurationVar(&s.timeout, "timeout", 30*time.Second, "the longest time for one request")
 	flag.Parse()
 	if s.keys == "" || s.scheme == "" || s.timeout <= 0 || flag.NArg() > 0 {

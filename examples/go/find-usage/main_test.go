@@ -38,19 +38,17 @@ func TestOnePersonsImportedAccessesOfTwoYears(t *testing.T) {
 	s.muniment("record", "import", "testdata/access.csv", "--mapping", "testdata/mapping.toml", "--tag-keys", s.keys)
 	s.submit(s.ledger.Client(t, "bozhou", muniment.WithTimeout(timeout)), 1, access("copied", s.tag(anna, 2025)))
 
-	for _, mode := range []string{"-proven=false", "-proven"} {
-		a := s.start(mode)
-		a.want("/v2/findUsage?userCode="+anna, `200 {"totalUsages":4,"usages":[`+
-			`{"logtime":"2025-09-09T16:45:10.25Z","action":"change of address",`+
-			`"receiverCode":"bozhou","receiverSystem":"bureau:bozhou"},`+
-			`{"logtime":"2025-01-01T00:00:00Z","action":"access to dataset:residents",`+
-			`"receiverCode":"City Clinic","receiverSystem":"org:City Clinic"},`+
-			`{"logtime":"2024-12-31T23:59:59Z","action":"credit check (refused)",`+
-			`"receiverCode":"10000002","receiverSystem":"xroad:EE/COM/10000002"},`+
-			`{"logtime":"2024-03-01T09:00:00Z","action":"housing benefit",`+
-			`"receiverCode":"70000001","receiverSystem":"benefits"}]}`)
-		a.wantNoCodeLogged()
-	}
+	first := s.start()
+	first.want("/v2/findUsage?userCode="+anna, `200 {"totalUsages":4,"usages":[`+
+		`{"logtime":"2025-09-09T16:45:10.25Z","action":"change of address",`+
+		`"receiverCode":"bozhou","receiverSystem":"bureau:bozhou"},`+
+		`{"logtime":"2025-01-01T00:00:00Z","action":"access to dataset:residents",`+
+		`"receiverCode":"City Clinic","receiverSystem":"org:City Clinic"},`+
+		`{"logtime":"2024-12-31T23:59:59Z","action":"credit check (refused)",`+
+		`"receiverCode":"10000002","receiverSystem":"xroad:EE/COM/10000002"},`+
+		`{"logtime":"2024-03-01T09:00:00Z","action":"housing benefit",`+
+		`"receiverCode":"70000001","receiverSystem":"benefits"}]}`)
+	first.wantNoCodeLogged()
 
 	running, query := s.start(), "userCode="+anna
 	s.wantList(running, strings.ToLower(boris), "referral (failed)", "child benefit")

@@ -33,13 +33,7 @@ pub(crate) enum MemberCommand {
     ///
     /// The other bureaus run `muniment proposal approve`. Once a majority has approved, the new node catches
     /// up and becomes a voter by itself.
-    Invite {
-        #[command(flatten)]
-        arguments: InviteArguments,
-        /// Has no effect.
-        #[arg(long = "over-16", hide = true)]
-        _over_16: bool,
-    },
+    Invite(InviteArguments),
     /// Propose a new node in place of a bureau's member: for lost keys, new keys or a new CA.
     ///
     /// The old node stays a member until the new one has caught up.
@@ -108,7 +102,7 @@ pub(crate) async fn run(
 ) -> anyhow::Result<Exit> {
     match command {
         MemberCommand::List(arguments) => list::run(client, &arguments).await,
-        MemberCommand::Invite { arguments, .. } => invite(client, arguments, false).await,
+        MemberCommand::Invite(arguments) => invite(client, arguments, false).await,
         MemberCommand::Replace(arguments) => invite(client, arguments, true).await,
         MemberCommand::Remove(arguments) => remove(client, arguments, Standing::Member).await,
         MemberCommand::Cancel(arguments) => remove(client, arguments, Standing::Invited).await,

@@ -147,7 +147,7 @@ fn likely_mistakes_are_refused_but_every_fact_can_be_recorded() {
         scene.says(caller, &format!("{RECORD} --exchange x {options}"), code, text);
     }
     scene.says("bozhou", "access record --data-set vacinations --exchange x", 4, "dataset:vaccinations");
-    scene.says("bozhou", &format!("{CHECK} --purpose crae --exit-code"), 7, "did you mean care?");
+    scene.says("bozhou", &format!("{CHECK} --purpose crae"), 7, "did you mean care?");
     assert_eq!(scene.access_count(), 0);
 
     for (caller, options, expected) in [

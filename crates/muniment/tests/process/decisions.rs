@@ -184,8 +184,8 @@ fn an_access_is_checked_before_and_explained_after() {
     let uncited = json(&ledger.run("hefei", &uncited).expect_code(7));
     assert_eq!((uncited["covered"].clone(), uncited["flags"].clone()), (false.into(), json!(["A01"])));
     assert_eq!(uncited["purpose_checked"], true);
-    let rest = ["--authorisation", &leaf, "--exit-code", "--at", "2026-01-01T00:00:00+08:00"];
-    let unstated = ledger.run("hefei", &[&check[..8], &rest[..3]].concat()).expect_code(7);
+    let rest = ["--authorisation", &leaf, "--at", "2026-01-01T00:00:00+08:00"];
+    let unstated = ledger.run("hefei", &[&check[..8], &rest[..2]].concat()).expect_code(7);
     assert!(unstated.stdout.contains("not checked; give it with --purpose"), "{}", unstated.stdout);
     let earlier = ledger.run("hefei", &[&check[..], &rest].concat()).expect_code(7);
     assert_eq!(json(&earlier)["flags"], json!(["A03", "T01"]), "long ago, before the grant was valid");

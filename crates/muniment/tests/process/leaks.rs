@@ -198,8 +198,8 @@ fn a_leaked_administrators_approvals_are_withdrawn() {
     bureaus.run("hefei", "munimentd setup issue hefei").expect_code(0);
     assert_eq!(json(&step(&bureaus, "revoke", "-o json").expect_code(0))["withdrawn"], json!([leaf]));
 
-    let again = json(&step(&bureaus, "revoke", "--withdraw-approvals -o json").expect_code(0));
-    assert_eq!([&again["withdrawn"], &again["pending_approvals"]], [&json!([]); 2]);
+    let again = json(&step(&bureaus, "revoke", "-o json").expect_code(0));
+    assert_eq!(again["withdrawn"], json!([]));
     assert!(
         bureaus.decide("bozhou", "muniment member remove wuhu --reason thief").stdout.contains("waits: ")
     );

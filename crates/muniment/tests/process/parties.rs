@@ -128,9 +128,7 @@ fn typed_names_find_their_records(bureaus: &Bureaus) {
     let narrowed = bureaus.admin("hefei", "muniment query --provider org:A%2FB%20Lab").expect_code(0);
     assert_has(&narrowed.stderr, "NOT SEARCHED, because your bureau does not own them: org:A%252FB%2520Lab");
     let typed = "--data-set dataset:In/Out --provider 'org:A/B Lab' --consumer org:M\u{fc}ller";
-    bureaus
-        .admin("hefei", &format!("muniment access check {typed} --authorisation {leaf} --exit-code"))
-        .expect_code(0);
+    bureaus.admin("hefei", &format!("muniment access check {typed} --authorisation {leaf}")).expect_code(0);
     let empty =
         bureaus.admin("hefei", "muniment query --provider org:clinic --data-set 'dataset:land regsiter'");
     assert_has(

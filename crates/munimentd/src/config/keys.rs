@@ -65,12 +65,6 @@ pub(crate) const KEYS: &[Key] = &[
          of a flush. 0 uses the value of `network`.",
     ),
     key(
-        "rollback_check",
-        Form::Word(&["majority", "all"]),
-        Some("majority"),
-        "Has no effect. A starting member always waits for the members that can show a rollback of its disk.",
-    ),
-    key(
         "crls",
         Form::Paths,
         Some(""),

@@ -10,6 +10,11 @@ use anyhow::{Context as _, bail};
 use super::keys::{Form, KEYS, Key};
 use crate::access;
 
+/// A key that is ignored. Releases up to 0.6.0 wrote it into settings files, which must still open.
+const RETIRED_KEY: &str = "rollback_check";
+/// The variable of [`RETIRED_KEY`], which `setup deploy` of those releases copied into manifests.
+const RETIRED_VARIABLE: &str = "MUNIMENT_ROLLBACK_CHECK";
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Origin {
     Default,
@@ -53,7 +58,7 @@ impl Layers {
             layers.load_file(path)?;
         }
 
-        for (variable, value) in variables {
+        for (variable, value) in variables.filter(|(variable, _)| variable != RETIRED_VARIABLE) {
             if let Some(key) = KEYS.iter().find(|key| key.variable() == variable) {
                 layers.set(key.name, value, Origin::Variable(variable))?;
             } else if variable.starts_with("MUNIMENT_") && !is_foreign(&variable) {
@@ -77,7 +82,8 @@ impl Layers {
         access::check_readable(std::iter::once((path.to_owned(), &path.to_owned())))?;
         let text =
             muniment_io::read_small_text(path).with_context(|| format!("cannot read {}", path.display()))?;
-        let table: toml::Table = text.parse().with_context(|| format!("{}: not TOML", path.display()))?;
+        let mut table: toml::Table = text.parse().with_context(|| format!("{}: not TOML", path.display()))?;
+        table.remove(RETIRED_KEY);
 
         let origin = Origin::File(path.to_owned());
         for (name, value) in table {
@@ -248,6 +254,15 @@ mod tests {
             let variable = format!("MUNIMENT_{name}");
             assert!(load(None, &[(&variable, "tcp://10.96.0.7:7443")], &[]).is_ok(), "{variable}");
         }
+    }
+
+    #[test]
+    fn stored_files_and_manifests_with_the_retired_key_open() {
+        let file = "rollback_check = \"all\"\nnode = 2\n";
+        let layers = load(Some(file), &[("MUNIMENT_ROLLBACK_CHECK", "all")], &[]).expect("both are ignored");
+
+        assert_eq!(layers.require("node").expect("the other keys count"), "2");
+        assert!(layers.values().all(|(key, _)| key.name != "rollback_check"));
     }
 
     #[test]

@@ -127,7 +127,6 @@ pub(super) fn create_ledger_files(root: &Path, bureaus: &[Bureau], suite: Suite)
         write(&bureau.dir.join("stream.key"), secrets::random()?)?;
 
         let about = BureauArguments {
-            ticket: false,
             origin: origin.clone(),
             suite,
             code: bureau.city.code.to_owned(),

@@ -36,9 +36,6 @@ pub(crate) struct CheckArguments {
     /// Accept a full SCHEME:VALUE that is on no party list, or whose catalogue entry is withheld.
     #[arg(long)]
     unlisted: bool,
-    /// Has no effect.
-    #[arg(long = "exit-code", hide = true)]
-    _exit_code: bool,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,

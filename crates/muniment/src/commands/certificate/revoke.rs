@@ -34,9 +34,6 @@ pub(crate) struct RevokeArguments {
     /// The reason to record.
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Without effect: an administrator's approvals are always withdrawn.
-    #[arg(long, hide = true)]
-    withdraw_approvals: bool,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
@@ -46,8 +43,6 @@ pub(crate) struct RevokeArguments {
 struct RevokedJson<'a> {
     key: String,
     leaf: Option<u64>,
-    /// Always empty, because they are withdrawn.
-    pending_approvals: [u64; 0],
     withdrawn: &'a [u64],
 }
 
@@ -72,7 +67,7 @@ pub(super) async fn run(
     let withdrawn = if may_have_voted { withdraw_approvals(client, bureau).await? } else { Vec::new() };
     lines.extend(withdrawn.iter().map(|index| ("withdrawn", format!("leaf {index}"))));
 
-    let json = RevokedJson { key: key.to_string(), leaf, pending_approvals: [], withdrawn: &withdrawn };
+    let json = RevokedJson { key: key.to_string(), leaf, withdrawn: &withdrawn };
     print_one(arguments.output, &lines, &json)?;
     console::note(if is_bare {
         format!(

@@ -24,9 +24,6 @@ pub(crate) struct ApproveArguments {
     output: OutputFormat,
     #[command(flatten)]
     consent: Consent,
-    /// Has no effect.
-    #[arg(long = "over-16", hide = true)]
-    _over_16: bool,
 }
 
 #[derive(Serialize)]

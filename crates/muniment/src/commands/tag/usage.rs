@@ -30,8 +30,6 @@ pub(crate) struct UsageArguments {
     /// The tag key directory of the context's bureau.
     #[arg(long, value_name = "DIR")]
     keys: PathBuf,
-    #[arg(long, hide = true)]
-    proven: bool,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Table)]
     output: OutputFormat,
@@ -82,12 +80,6 @@ pub(super) async fn run(
     let mut years = Vec::from_iter(tags.iter().map(|(year, _)| year.get()));
     years.dedup();
 
-    if arguments.proven {
-        console::note(
-            "--proven has no effect, because the other bureaus would see the person's tags. For a signed \
-             answer, run `muniment query --exchange` with the exchange IDs of the records found",
-        )?;
-    }
     // The reads that follow the search would show which records are the person's.
     client.keep_to_own_bureau();
     let ledger = stale::ledger(client, Proof::OwnBureau);

@@ -181,9 +181,8 @@ fn a_replaced_key_finds_the_uses_from_before_and_after_and_repeats_no_row() {
         let listed = run(&ledger, "hefei", "tag replace hefei.keys --from 2024", "").expect_code(0).stdout;
         assert!(listed.starts_with("2023  present\n2024  replaced\n"), "{listed}");
     }
-    let proven =
-        json(&run(&ledger, "hefei", "tag usage --keys hefei.keys --proven -o json", "ee:secret-002"));
-    assert_eq!(proven["uses"].as_array().unwrap().len(), 3, "{proven}");
+    let found = json(&run(&ledger, "hefei", "tag usage --keys hefei.keys -o json", "ee:secret-002"));
+    assert_eq!(found["uses"].as_array().unwrap().len(), 3, "{found}");
     write("log", &row(Some("id-0"), "2024-01-01", &[3]));
     assert!(import(&ledger, "hefei", options).1.contains("with other persons"));
 

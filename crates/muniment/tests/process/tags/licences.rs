@@ -69,7 +69,7 @@ fn uses_in_another_city_reach_the_holder_and_a_late_term_clears_them_for_every_r
     assert_eq!(column(listed, "leaf"), json!(uses));
     assert_eq!(column(listed, "reporter_name"), json!(vec!["hefei"; 4]));
 
-    let table = run(&ledger, "bozhou", "tag usage --keys bozhou.keys --proven", PERSON).expect_code(0).stdout;
+    let table = run(&ledger, "bozhou", "tag usage --keys bozhou.keys", PERSON).expect_code(0).stdout;
     assert_eq!(table.matches("reported by hefei").count(), 4, "{table}");
     assert_states(&ledger, &[(between_terms, "open"), (in_next_term, "open")]);
 

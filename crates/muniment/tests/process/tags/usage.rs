@@ -142,8 +142,6 @@ fn usage_lists_each_use_of_a_persons_data_once() {
         json!(["other_years", "unresolved", "other_bureaus", "untagged", "deliveries", "confidential"]);
     assert_eq!(column(&found["not_covered"], "code"), codes);
     assert_eq!(usage(&ledger, "hefei", "ee:nobody")["uses"], json!([]));
-    let proven = json(&run(&ledger, "hefei", "tag usage --keys hefei.keys --proven -o json", PERSON));
-    assert_eq!((&proven["uses"], &proven["complete"]), (&found["uses"], &json!(false)));
     let table = run(&ledger, "hefei", "--stale tag usage --keys hefei.keys", PERSON).expect_code(0).stdout;
     for part in
         ["2023-11-14 22:13:20 +00:00  org:bank", "shown", "org:right", "9 uses", "NOT PROVEN", "- bulk"]

@@ -33,8 +33,6 @@ use crate::write::flow_control;
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The interval at which changes to the peers' durable state are written to `PROMISES`.
 const STORE_INTERVAL: Duration = Duration::from_secs(10);
-/// Members of release 0.5.0 encode their response in the version that the request names.
-const RESPONSE_VERSION: u8 = 2;
 /// Members with empty disks cannot distinguish a new ledger from one that all of them have lost.
 const HOW_TO_BOOTSTRAP: &str = "for a new ledger, the first founder runs `munimentd bootstrap`, or `munimentd init --first` \
      beside its ticket; if the ledger has had records, mount the members' original volumes, never older copies";
@@ -233,9 +231,7 @@ pub(crate) async fn ask<R: Environment>(
     timings: &Timings,
     peer: NodeId,
 ) -> Option<RollbackResponse> {
-    let request = [Kind::RollbackCheck.message(), vec![RESPONSE_VERSION]].concat();
-
-    let call = transport.call(peer, Lane::Urgent, request.into());
+    let call = transport.call(peer, Lane::Urgent, Kind::RollbackCheck.message().into());
     let reply = R::Runtime::timeout(timings.peer_call, call).await.ok()?.ok()?;
     RollbackResponse::decode(&reply).ok()
 }
