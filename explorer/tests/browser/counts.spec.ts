@@ -106,7 +106,7 @@ test("Home counts the rows of the inbox's news, and tells an applicant of a refu
   open,
   newLedger,
 }) => {
-  const ledger = await newLedger();
+  const ledger = await newLedger("--nodes", "2");
   const run = (bureau: string, line: string) => ledger.json<{ leaf: number }>(bureau, ...line.split(" "));
   await run("hefei", "catalogue publish roads --title Roads");
   const application = await run("bozhou", "application submit --data-set roads --purpose care");

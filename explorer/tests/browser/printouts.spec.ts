@@ -5,8 +5,9 @@ import { pathToFileURL } from "node:url";
 
 import type { Locator, Page } from "@playwright/test";
 
-import type { Agenda, Duty, Usage } from "../../src/app/generated/json";
+import type { Agenda, Duty, ListedFinding, Usage } from "../../src/app/generated/json";
 import { appoint, localMonth, settled } from "../support/office";
+import { VERIFIER } from "../support/packages";
 import { printedSheets, withoutSpaces } from "../support/pdf";
 import { muniment } from "../support/programs";
 import type { DevLedger } from "../support/programs";
@@ -15,6 +16,7 @@ import { button } from "../support/writes";
 import { card, choose, expect, fact, test } from "./fixtures";
 
 const DAY_MS = 86_400_000;
+const ONE_MEMBER = ["--nodes", "1"];
 const DIGEST = Buffer.alloc(32, 1).toString("base64");
 const LICENCE = { licence: "licence:food/1", issuer: "bureau:hefei" };
 const ISSUE = { ...LICENCE, type: "food", holder_tag: DIGEST, digest: DIGEST };
@@ -52,15 +54,14 @@ async function downloadName(page: Page, name: string): Promise<string> {
 test("both printouts have a licence's dates, and cover the uses that the findings clear", async ({
   page,
   newLedger,
-  sample: { offline },
 }) => {
-  const ledger = await newLedger();
+  const ledger = await newLedger(...ONE_MEMBER);
   const day = (number: number): number => Date.now() - (40 - number) * DAY_MS;
   const [start, end, renewedEnd] = [0, 10, 20].map(day);
   const rely = (from_ms: number): Promise<number> =>
-    ledger.submit("bozhou", {
+    ledger.submit("hefei", {
       occurred_at: { from_ms },
-      licence_used: { ...LICENCE, relying: "bureau:bozhou", mode: "LICENCE_USE_SHOWN" },
+      licence_used: { ...LICENCE, relying: "bureau:hefei", mode: "LICENCE_USE_SHOWN" },
     });
 
   const issued = await ledger.submit("hefei", {
@@ -72,15 +73,11 @@ test("both printouts have a licence's dates, and cover the uses that the finding
     licence_changed: { ...LICENCE, digest: DIGEST, valid: { from_ms: start, to_ms: renewedEnd } },
   });
 
-  const states = [];
-  for (const leaf of [covered, uncovered]) {
-    const { findings } = await ledger.json<{ findings: { type: string; state: string }[] }>(
-      "hefei",
-      ...`record get ${leaf}`.split(" "),
-    );
-    states.push(findings.find(({ type }) => type === "withdrawn")?.state);
-  }
-  expect(states).toEqual(["cleared", "open"]);
+  const findings = await ledger.json<ListedFinding[]>("hefei", "finding", "list", "--type=withdrawn");
+  expect(Object.fromEntries(findings.map(({ leaf, state }) => [leaf, state]))).toEqual({
+    [covered]: "cleared",
+    [uncovered]: "open",
+  });
 
   const { zip, report } = await exportWithReport(ledger, "uses", "--provider=hefei", "--kind=licence_used");
   const checkFacts = async (table: Locator): Promise<void> => {
@@ -92,7 +89,7 @@ test("both printouts have a licence's dates, and cover the uses that the finding
     await expect(recordRow(table, uncovered)).not.toContainText(/covered/i);
   };
 
-  await page.goto(offline);
+  await page.goto(VERIFIER);
   await choose(page, zip, ledger.trustFile);
   await checkFacts(page.locator(".annex"));
   await expect(recordRow(page.locator(".annex"), covered)).not.toContainText("No reply");
@@ -112,9 +109,8 @@ test("both printouts have a licence's dates, and cover the uses that the finding
 test("the verifier says that an answer from long ago on may lack deleted reports", async ({
   page,
   newLedger,
-  sample: { offline },
 }) => {
-  const ledger = await newLedger();
+  const ledger = await newLedger(...ONE_MEMBER);
   await ledger.submit("hefei", { licence_issued: { ...ISSUE, valid: { from_ms: Date.now() } } });
 
   // Under a floor, an export without a period asks this.
@@ -124,7 +120,7 @@ test("the verifier says that an answer from long ago on may lack deleted reports
   await ledger.run("hefei", "query", ...fromFloor, "--save", answer);
 
   for (const [name, evidence] of Object.entries({ package: old.zip, answer })) {
-    await page.goto(offline);
+    await page.goto(VERIFIER);
     await choose(page, evidence, ledger.trustFile);
     await expect(page.getByRole("article")).toContainText(/before 2020-01-01.*may have been deleted/);
     await printedSheets(page, name);
@@ -137,9 +133,9 @@ test("the verifier says that an answer from long ago on may lack deleted reports
     "--accepted",
     `--since=${localMonth()}`,
   );
-  await page.goto(offline);
+  await page.goto(VERIFIER);
   await choose(page, recent.zip, ledger.trustFile);
-  await expect(page.getByRole("article")).toContainText("Proven complete");
+  await expect(page.getByRole("article")).toContainText("The package is verified");
   await expect(page.getByRole("article")).not.toContainText("deleted");
 
   await page.goto(old.report);
@@ -150,15 +146,14 @@ test("a confidential record is marked in its files' names and on every sheet", a
   page,
   open,
   newLedger,
-  sample: { offline },
 }) => {
-  const ledger = await newLedger();
-  await appoint(ledger, 3, ["hefei", "bozhou"]);
+  const ledger = await newLedger(...ONE_MEMBER);
+  await appoint(ledger, 1, ["hefei"]);
   const valid = { from_ms: Date.now() };
   const plain = await ledger.submit("hefei", { licence_issued: { ...ISSUE, valid } });
   const secret = await ledger.submit("hefei", {
     visibility: "VISIBILITY_HIDDEN",
-    supervisor: 3,
+    supervisor: 1,
     licence_issued: { ...ISSUE, licence: "licence:secret", valid },
   });
   const markedSheets = async (name: string): Promise<boolean[]> => {
@@ -185,7 +180,7 @@ test("a confidential record is marked in its files' names and on every sheet", a
     const receipt = join(ledger.dir, `${leaf}.receipt`);
     await ledger.run("hefei", "receipt", "get", String(leaf), "--out", receipt);
     for (const [name, evidence] of Object.entries({ package: zip, receipt })) {
-      await page.goto(offline);
+      await page.goto(VERIFIER);
       await choose(page, evidence, ledger.trustFile);
       await expect(page.getByRole("article")).toBeVisible();
       expect(await markedSheets(name + suffix)).toEqual([isMarked]);
@@ -196,13 +191,8 @@ test("a confidential record is marked in its files' names and on every sheet", a
   }
 });
 
-test("cosigners are listed by their names, or all by their codes", async ({
-  page,
-  open,
-  newLedger,
-  sample: { offline },
-}) => {
-  const ledger = await newLedger();
+test("cosigners are listed by their names, or all by their codes", async ({ page, open, newLedger }) => {
+  const ledger = await newLedger("--nodes", "2");
   const name = async (number: number): Promise<void> => {
     const bureau_updated = { number, name: `Bureau No. ${number}`, region: "gbt2260:340100" };
     for (const context of ["hefei-admin", "bozhou-admin"]) await ledger.submit(context, { bureau_updated });
@@ -210,12 +200,12 @@ test("cosigners are listed by their names, or all by their codes", async ({
   const leaf = await ledger.submit("hefei", { licence_issued: { ...ISSUE, valid: { from_ms: Date.now() } } });
 
   for (const [named, cosigners] of [
-    [[1], /^((hefei|bozhou|wuhu)(, )?)+( \(|$)/],
-    [[2, 3], /^(Bureau No\. \d(, )?)+( \(|$)/],
+    [[1], /^((hefei|bozhou)(, )?)+( \(|$)/],
+    [[2], /^(Bureau No\. \d(, )?)+( \(|$)/],
   ] as const) {
     for (const number of named) await name(number);
 
-    await page.goto(offline);
+    await page.goto(VERIFIER);
     await choose(
       page,
       (await exportWithReport(ledger, named.join(), `--leaf=${leaf}`)).zip,
@@ -228,6 +218,36 @@ test("cosigners are listed by their names, or all by their codes", async ({
     await expect(fact(page, "Cosigned by")).toHaveText(cosigners);
   }
 });
+
+/** The console's answer about a person whose data was used so many times. */
+function usageOf(count: number): Usage {
+  const use = (leaf: number): Usage["uses"][number] => ({
+    leaf,
+    kind: "access_executed",
+    reporter: 1,
+    from_ms: Date.now(),
+    used_by: "org:clinic",
+    source: "bureau:hefei",
+    what: "dataset:births",
+    title: "Births",
+    purpose: "care",
+    matter: "",
+    outcome: "succeeded",
+    consent: null,
+    corrected: false,
+    findings: [],
+    may_be_decided: false,
+  });
+
+  return {
+    years: [new Date().getFullYear()],
+    counts: { uses: count, checks: 0, attempts: 0 },
+    uses: Array.from({ length: count }, (_, leaf) => use(leaf)),
+    scheme_doubtful: false,
+    not_covered: ["other_years", "other_bureaus"],
+    may_lack_decisions: false,
+  };
+}
 
 for (const [locale, words] of [
   [
@@ -245,8 +265,17 @@ for (const [locale, words] of [
     test("a report with 17 late bureaus has two sheets, and a list names the late one", async ({
       page,
       open,
-      sample,
+      newLedger,
     }) => {
+      const ledger = await newLedger(...ONE_MEMBER);
+      await appoint(ledger, 1, ["hefei"]);
+      const run = (line: string): Promise<string> => ledger.run("hefei", ...line.split(" "));
+      await run("catalogue publish roads --title Roads");
+      await ledger.submit("hefei", {
+        objection_raised: { provider: "bureau:hefei", data_set: "dataset:roads" },
+      });
+      await run("access record --data-set roads --exchange first --consumer org:clinic");
+
       await asInProvince(page);
       await withBureaus(page, locale === "en" ? "City Data Resources Bureau" : "某某市数据资源管理局");
       await page.route("**/api/replies", async (route) => {
@@ -262,7 +291,7 @@ for (const [locale, words] of [
         });
       });
 
-      await open("report", await sample.ledger.demo("wuhu"));
+      await open("report", await ledger.demo("hefei"));
       const late = card(page, words.late);
       await expect(late.locator("tbody tr")).toHaveCount(17);
       await settled(page);
@@ -274,17 +303,10 @@ for (const [locale, words] of [
       await expect(late.getByRole("table").last().locator("tbody tr")).toContainText([bureau]);
     });
 
-    test("every sheet of a long letter has its heading", async ({ page, open, sample }) => {
-      await page.route("**/api/person", async (route) => {
-        const usage = (await (await route.fetch()).json()) as Usage;
-        const uses = Array.from({ length: 30 }, (_, leaf) => ({
-          ...usage.uses[leaf % usage.uses.length],
-          leaf,
-        }));
-        await route.fulfill({ json: { ...usage, uses } });
-      });
+    test("every sheet of a long letter has its heading", async ({ page, open, newLedger }) => {
+      await page.route("**/api/person", (route) => route.fulfill({ json: usageOf(30) }));
 
-      await open("person", await sample.ledger.demo("hefei"));
+      await open("person", await (await newLedger(...ONE_MEMBER)).demo("hefei"));
       await page.getByLabel(words.number).fill("sample:417");
       await button(page, words.search).click();
       await expect(page.getByRole("article")).toBeVisible();

@@ -1,4 +1,4 @@
-// Makes the sample's three bureaus look like a province's many.
+// Makes a small ledger look like a province's.
 
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { Page } from "@playwright/test";
@@ -7,10 +7,9 @@ import type { Reconciliation } from "../../src/app/generated/json";
 import { BureauPartiesSchema, ListPartiesResponseSchema } from "../../src/gen/muniment/v1/parties_pb";
 import { GetBureauRequestSchema, GetBureauResponseSchema } from "../../src/gen/muniment/v1/read_pb";
 
-const SAMPLE_BUREAUS = 3;
 const BUREAUS = 32;
 
-/** Has the sample's traffic look like a province's, with long names in all places that list some. */
+/** Has the traffic look like a province's, with long names in all places that list some. */
 export async function asInProvince(page: Page): Promise<void> {
   await page.route("**/api/reconcile", async (route) => {
     const report = (await (await route.fetch()).json()) as Reconciliation;
@@ -29,21 +28,20 @@ export async function asInProvince(page: Page): Promise<void> {
   });
 }
 
-/** Adds bureaus to the directory. Each is called by this name and its number. */
+/** Adds bureaus to the directory. All but the first are called by this name and their number. */
 export async function withBureaus(page: Page, name: string): Promise<void> {
   await page.route("**/ListParties", async (route) => {
     const response = await route.fetch();
     const list = fromBinary(ListPartiesResponseSchema, await response.body());
 
-    list.bureaus = list.bureaus.filter(({ bureau }) => bureau <= SAMPLE_BUREAUS);
-    for (let bureau = SAMPLE_BUREAUS + 1; bureau <= BUREAUS; bureau++)
+    for (let bureau = list.bureaus.length + 1; bureau <= BUREAUS; bureau++)
       list.bureaus.push(create(BureauPartiesSchema, { bureau }));
     await route.fulfill({ response, body: Buffer.from(toBinary(ListPartiesResponseSchema, list)) });
   });
 
   await page.route("**/GetBureau", (route) => {
     const { number } = fromBinary(GetBureauRequestSchema, route.request().postDataBuffer() ?? Buffer.of());
-    if (number <= SAMPLE_BUREAUS) return route.fallback();
+    if (number === 1) return route.fallback();
 
     const bureau = create(GetBureauResponseSchema, { name: `${name} ${number}` });
     return route.fulfill({ body: Buffer.from(toBinary(GetBureauResponseSchema, bureau)) });
