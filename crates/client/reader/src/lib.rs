@@ -30,6 +30,7 @@ pub mod grant;
 mod ledger;
 pub mod licence_records;
 mod names;
+pub mod plain_name;
 mod read_point;
 pub mod reads;
 mod rules_gate;

@@ -53,7 +53,7 @@ pub(crate) struct QueryArguments {
 /// The options that make a question.
 #[derive(Debug, Args)]
 pub(super) struct Conditions {
-    /// Provider, grantor or issuer: SCHEME:VALUE, or a bureau's name, which includes its party list.
+    /// Provider, grantor or issuer: a party's name, or a bureau's, which includes its party list.
     #[arg(long = "provider", value_name = "NAME")]
     providers: Vec<String>,
     /// Consumer, applicant, grantee, recipient or relying bureau, in the same forms.

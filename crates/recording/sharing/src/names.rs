@@ -6,6 +6,7 @@ use muniment_core::founding::FOUNDERS_SCHEME;
 use muniment_core::limits::IDENTIFIER_BYTES_MAX;
 use muniment_core::v1::Word;
 use muniment_core::{BureauNumber, spelling};
+use muniment_reader::plain_name::plain;
 
 use crate::RefusalKind::{Invalid, Unknown};
 use crate::limits::ensure_short;
@@ -40,9 +41,7 @@ impl Sharing<'_> {
             return self.name_of(bureau);
         }
 
-        let matches: BTreeSet<String> =
-            self.listed_words().filter(|word| is_called(word, typed)).map(|word| word.code).collect();
-        match Vec::from_iter(matches).as_slice() {
+        match self.parties.listed_as(typed).as_slice() {
             [] => Err(self.unknown_party(typed)),
             [code] => Ok(code.clone()),
             several => Err(Invalid.coded(
@@ -122,7 +121,7 @@ impl Sharing<'_> {
     }
 
     fn unknown_party(&self, typed: &str) -> Error {
-        let known = self.bureau_words().chain(self.listed_words());
+        let known = self.bureau_words().chain(self.parties.listed_words().cloned());
         let hint = hint(typed, known, "see `muniment party list`.");
 
         let may_be_unlisted = typed.contains(':') && !is_bureau_code(typed);
@@ -155,14 +154,6 @@ impl Sharing<'_> {
             label: bureau.state.name.clone(),
         })
     }
-
-    fn listed_words(&self) -> impl Iterator<Item = Word> {
-        self.parties
-            .bureaus()
-            .flat_map(|bureau| &bureau.parties)
-            .filter(|word| !word.code.ends_with('*'))
-            .cloned()
-    }
 }
 
 /// Some name that a prefix covers. A full name stays as it is.
@@ -181,12 +172,6 @@ pub(crate) fn spellings(typed: &str) -> Result<Vec<String>> {
 pub(crate) fn codes(typed: &[String]) -> Vec<String> {
     let distinct: BTreeSet<String> = typed.iter().map(|code| spelling::text(code).into_owned()).collect();
     Vec::from_iter(distinct)
-}
-
-/// Whether a plain name is a word's title, or its code without the scheme.
-pub(crate) fn is_called(word: &Word, typed: &str) -> bool {
-    let typed = spelling::text(typed).to_lowercase();
-    !typed.is_empty() && (word.label.to_lowercase() == typed || plain(&word.code) == typed)
 }
 
 /// Suggests the known word that is nearest to a typed one, or else gives other advice.
@@ -213,10 +198,6 @@ pub(crate) fn hint(typed: &str, known: impl Iterator<Item = Word>, otherwise: &s
 fn in_words(word: &Word) -> String {
     let is_untitled = word.label.is_empty() || word.label.eq_ignore_ascii_case(&word.code);
     if is_untitled { word.code.clone() } else { format!("{} ({})", word.code, word.label) }
-}
-
-fn plain(name: &str) -> String {
-    name.split_once(':').map_or(name, |(_, value)| value).replace("%20", " ").to_lowercase()
 }
 
 fn is_bureau_code(name: &str) -> bool {

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muniment_client::Client;
 use muniment_core::parties::Entry;
+use muniment_core::v1::Word;
 use muniment_core::{ActsFor, BureauNumber, RulesVersion};
 use muniment_proto::header::Freshness;
 use muniment_proto::v1::{BureauParties, ListPartiesResponse};
 use muniment_state_machine::{Department, Owners};
 
 use crate::Result;
+use crate::plain_name::is_called;
 
 /// Every bureau's own names and party list.
 #[derive(Debug, Default)]
@@ -59,6 +61,18 @@ impl Parties {
     pub fn list(&self, bureau: BureauNumber) -> BTreeMap<String, String> {
         let words = self.of(bureau).into_iter().flat_map(|known| &known.parties);
         words.map(|word| (word.code.clone(), word.label.clone())).collect()
+    }
+
+    /// The parties on all lists, without the prefixes.
+    pub fn listed_words(&self) -> impl Iterator<Item = &Word> {
+        self.bureaus().flat_map(|bureau| &bureau.parties).filter(|word| !word.code.ends_with('*'))
+    }
+
+    /// The names in records of the listed parties that have this plain name or title, ascending.
+    #[must_use]
+    pub fn listed_as(&self, typed: &str) -> Vec<String> {
+        let matches = self.listed_words().filter(|word| is_called(word, typed));
+        Vec::from_iter(BTreeSet::from_iter(matches.map(|word| word.code.clone())))
     }
 
     /// The bureau that owns a name, and so may act and read under it.

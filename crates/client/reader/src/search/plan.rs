@@ -60,7 +60,9 @@ impl Search<'_> {
 
         for ((typed, side), listed) in sides.into_iter().zip(&mut listed) {
             for name in typed.iter().filter(|name| !name.contains(':')) {
-                let bureau = (names.bureaus.find(name)?, side);
+                // Any other plain name is one party's, or the plan refuses it.
+                let Ok(bureau) = names.bureaus.find(name) else { continue };
+                let bureau = (bureau, side);
                 let found = Box::pin(BureauNames::read(&ledger, &names.parties, bureau, &self.rest)).await?;
                 listed.insert(name.clone(), found);
             }

@@ -22,12 +22,22 @@ impl Spellings {
         Ok(Self(all))
     }
 
-    /// Parses a `SCHEME:VALUE`, or a bureau's name or number.
+    /// Parses a `SCHEME:VALUE`, a bureau's name or number, or a listed party's plain name or title.
     pub fn of_party(text: &str, bureaus: &Bureaus, parties: &Parties) -> Result<Self, UsageError> {
         if text.contains(':') {
             return Self::of_identifier(text).map_err(|error| UsageError(format!("{text:?}: {error}")));
         }
-        let bureau = parties.of(bureaus.find(text)?).filter(|bureau| !bureau.own_names.is_empty());
+
+        let bureau = match (bureaus.find(text), parties.listed_as(text).as_slice()) {
+            (Ok(bureau), _) => bureau,
+            (Err(unknown), []) => return Err(unknown),
+            (Err(_), [party]) => return Ok(Self(vec![party.clone()])),
+            (Err(_), several) => {
+                return Err(UsageError(format!("{text:?} is ambiguous: give one of {}", several.join(", "))));
+            }
+        };
+
+        let bureau = parties.of(bureau).filter(|bureau| !bureau.own_names.is_empty());
         Ok(Self(
             bureau.ok_or_else(|| UsageError("the ledger itself is no party".to_owned()))?.own_names.clone(),
         ))

@@ -52,7 +52,7 @@ fn a_departments_name_chooses_the_provider() {
     city.json("health", "authorisation grant --to bozhou --data-set births");
     city.json("bozhou", "access record --data-set Register --provider hefei-health --rows 1 --exchange one");
     assert_eq!(
-        city.json("bozhou", "query --kind access_executed --provider hefei-health").as_array().unwrap().len(),
+        city.json("hefei", "query --kind access_executed --provider hefei-health").as_array().unwrap().len(),
         1
     );
 }

@@ -6,11 +6,12 @@ use muniment_core::question::VALUES_MAX;
 use muniment_core::v1::Word;
 use muniment_core::{Kind, spelling};
 use muniment_proto::v1::ListDossiersRequest;
+use muniment_reader::plain_name::is_called;
 
 use super::{Entry, EntryState, Provider};
 use crate::RefusalKind::{Conflict, Invalid, Unknown};
 use crate::limits::{distinct, ensure_short};
-use crate::names::{codes, hint, is_called, spellings};
+use crate::names::{codes, hint, spellings};
 use crate::{Error, RefusalCode, Result, Sharing};
 
 /// The scheme of a data set that is published under a plain name.
