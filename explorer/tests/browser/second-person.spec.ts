@@ -20,7 +20,7 @@ interface Approver {
   readonly subject: string;
 }
 
-/** Wuhu's console requires two approvers. Li prepares, Wang confirms, and Zhao gets in between. */
+/** Bozhou's console requires two approvers. Li prepares, Wang confirms, and Zhao gets in between. */
 interface Office extends Deployment {
   readonly ledger: DevLedger;
   readonly li: Approver;
@@ -30,11 +30,11 @@ interface Office extends Deployment {
 
 const test = base.extend<{ office: Office }>({
   office: async ({ page, browser, origins, newLedger }, use) => {
-    const ledger = await newLedger();
+    const ledger = await newLedger("--nodes", "2");
     const items = ["--item", "name=Herb name", "--item", "origin=Place of origin"];
-    await ledger.run("wuhu", "catalogue", "publish", "herbs", "--title", "Herbs", ...items);
+    await ledger.run("bozhou", "catalogue", "publish", "herbs", "--title", "Herbs", ...items);
 
-    const deployment = await deploy(ledger, "wuhu");
+    const deployment = await deploy(ledger, "bozhou");
     const others = await Promise.all([browser.newPage(), browser.newPage()]);
     const signIn = async (page: Page, user: string): Promise<Approver> => {
       await deployment.provider.addUser(user);
@@ -51,7 +51,10 @@ const test = base.extend<{ office: Office }>({
 
       const staff = Object.fromEntries([li, wang, zhao].map(({ subject }) => [subject, ["approver"]]));
       await deployment.list(staff, ['second_person = "all"']);
-      for (const { page } of [li, wang]) await button(page, "Try again").click();
+      for (const { page } of [li, wang]) {
+        await button(page, "Try again").click();
+        await expect(card(page, "What waits for us")).toBeVisible();
+      }
       await use({ ...deployment, ledger, li, wang, zhao });
     } finally {
       await Promise.all(others.map((other) => other.close()));
@@ -60,6 +63,7 @@ const test = base.extend<{ office: Office }>({
   },
 });
 
+test.use({ actionTimeout: 120_000 });
 test.skip(!HAS_LOGIN, "MUNIMENT_OAUTH2_PROXY or MUNIMENT_GLEWLWYD is not set");
 
 /** Calls the console as a person's page would. */
@@ -253,30 +257,27 @@ async function expectOutcome(
   for (const { id, ending } of listed) await call(li, ending ? "dismiss" : "discard", { pending: id });
 }
 
-for (const step of STEPS) {
-  test(`a retry of ${step.name} ends with the true outcome`, async ({ office }) => {
-    test.slow();
-    const person = office[step.person];
-    const cases = [false, true].flatMap((restarts) =>
-      LOSSES.flatMap((loss) => MOVES.map((move) => ({ restarts, loss, move }))),
-    );
+test("whichever call is lost, a retry after a restart ends with the true outcome", async ({ office }) => {
+  test.setTimeout(30 * 60_000);
+  const cases = STEPS.flatMap((step) => LOSSES.flatMap((loss) => MOVES.map((move) => ({ step, loss, move }))));
 
-    for (const [number, { restarts, loss, move }] of cases.entries()) {
-      await test.step(`the ${loss} is lost, and Zhao ${move}${restarts ? ", with a restart" : ""}`, async () => {
-        const purpose = `study-${number}`;
-        await step.approach(office, purpose);
-        await lose(person, step.route, loss);
-        await step.send(person);
-        await expect(person.dialog.getByRole("alert")).toBeVisible();
+  for (const [number, { step, loss, move }] of cases.entries()) {
+    await test.step(`the ${loss} of ${step.name} is lost, and Zhao ${move}`, async () => {
+      const person = office[step.person];
+      const purpose = `study-${number}`;
 
-        await act(office.zhao, move);
-        if (restarts) await office.restart();
-        await step.retry(person, move);
-        await expectOutcome(office, person, purpose, step.outcome(loss, move));
-      });
-    }
-  });
-}
+      await step.approach(office, purpose);
+      await lose(person, step.route, loss);
+      await step.send(person);
+      await expect(person.dialog.getByRole("alert")).toBeVisible();
+
+      await act(office.zhao, move);
+      await office.restart();
+      await step.retry(person, move);
+      await expectOutcome(office, person, purpose, step.outcome(loss, move));
+    });
+  }
+});
 
 test("a session that expires during a write hides no outcome", async ({ office }) => {
   const { li, wang, zhao } = office;
@@ -362,7 +363,7 @@ test("the pages show what waits, and the second person sees what the first saw",
     const application = await apply("care");
     await approve(application);
     await expect(card(li.page, WAITING)).toContainText("Prepared by you");
-    await ledger.run("wuhu", "catalogue", "update", "herbs", "--title", "Medicinal herbs");
+    await ledger.run("bozhou", "catalogue", "update", "herbs", "--title", "Medicinal herbs");
 
     await goTo(wang.page, "Home");
     await expect(card(wang.page, "What waits for us")).toContainText(

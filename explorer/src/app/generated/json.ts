@@ -13,7 +13,11 @@ tasks: ReadonlyArray<Duty>, changes: ReadonlyArray<GrantChange>,
 /**
  * The gravest first.
  */
-risks: ReadonlyArray<GrantAtRisk>, refusals: ReadonlyArray<RefusedApplication>, calendars: ReadonlyArray<YearBasis>, }>;
+risks: ReadonlyArray<GrantAtRisk>,
+/**
+ * The oldest first.
+ */
+refusals: ReadonlyArray<RefusedApplication>, calendars: ReadonlyArray<YearBasis>, }>;
 
 export type Answer = "accepted" | "explained" | "denied";
 
@@ -75,6 +79,10 @@ complete: boolean,
  * The same in words, with the tree size.
  */
 extent: string,
+/**
+ * The floor, if the result's period begins before it. The reports that were accepted earlier are left out.
+ */
+expired_before_ms?: number,
 /**
  * Set if the result comes from a store.
  */
@@ -169,7 +177,11 @@ leaves: ReadonlyArray<number>,
 /**
  * Whether nothing is recorded until a second person confirms it.
  */
-waits: boolean, }>;
+waits: boolean,
+/**
+ * The second person's subject, if the record is from another review than this one, and so has later times.
+ */
+second_person?: string, }>;
 
 /**
  * The holder's consent to one use of a licence.
@@ -306,7 +318,11 @@ export type Finding = Readonly<{ leaf: number, type: FindingType, state: State, 
 /**
  * Whether a supervisor's decision is known only from one member's word.
  */
-closing_withheld: boolean, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
+closing_withheld: boolean, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean,
+/**
+ * Whether its report has expired, so that only the decision is known.
+ */
+expired: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
 
 export type FindingType = "outside_grant" | "attempt" | "over_quota" | "withdrawn" | "missing" | "differs" | "form";
 
@@ -399,8 +415,6 @@ risks: ReadonlyArray<Risk>, }>;
  */
 export type GrantChange = Readonly<{ grant: number, data_sets: ReadonlyArray<string>, event: Event, }>;
 
-export type RefusedApplication = Readonly<{ application: number, data_sets: ReadonlyArray<string>, event: Event, }>;
-
 export type GrantState = "in force" | "partly in force" | "not yet" | "suspended" | "expired" | "revoked" | "not shared" | "quota spent" | "not known";
 
 export type Grants = Readonly<{ incomplete: boolean, grants: ReadonlyArray<Grant>, }>;
@@ -469,12 +483,16 @@ what: string, rows: number, leaf: number, type: FindingType, state: State, reaso
 /**
  * Whether a supervisor's decision is known only from one member's word.
  */
-closing_withheld: boolean, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
+closing_withheld: boolean, changed_by: number | null, returns_to: number | null, state_uncertain: boolean, other_leaf: number | null, duplicate_of: number | null, moved: boolean,
+/**
+ * Whether its report has expired, so that only the decision is known.
+ */
+expired: boolean, flags: ReadonlyArray<string>, not_rechecked: boolean, occurred_at_ms: number, noticed_at_ms: number, accepted_at_ms: number, }>;
 
 /**
- * Why a current grant needs a look.
+ * Why a grant needs a look.
  */
-export type Mark = "no_use_reported" | "expiring";
+export type Mark = "no_use_reported" | "expiring" | "unstated";
 
 export type Member = Readonly<{ endpoint: string, node_id: number, leader_id: number | null, tree_size: number, checkpoint_size: number, } | { endpoint: string, error: SentProblem, }>;
 
@@ -487,7 +505,20 @@ export type Note = Readonly<{ code: NoteCode, leaves: ReadonlyArray<number>, }>;
 /**
  * A consequence of a reply, a case or a closing that the person may not expect.
  */
-export type NoteCode = "still_accepted" | "own_party" | "retracts" | "corrected" | "uncovered" | "answered" | "case_answered" | "left_out";
+export type NoteCode = "still_accepted" | "own_party" | "without_finding" | "accepted_openly" | "retracts" | "corrected" | "uncovered" | "answered" | "case_answered" | "left_out" | "not_established";
+
+/**
+ * A form that can be used, with the limits of its fields.
+ */
+export type Offer = Readonly<{
+/**
+ * For a form that names the acting party, the names and the prefixes that it can have.
+ */
+parties: ReadonlyArray<string>,
+/**
+ * For an amendment, the time before which none can take effect, if that is in the future.
+ */
+earliest_ms: number | null, }>;
 
 /**
  * The reader's own exchanges, or all for a reader of all records. The few that a bureau can read between others would
@@ -514,7 +545,11 @@ export type PairStates = Readonly<{ bureau: number | null, bureau_name: string |
 /**
  * Whose data was used, or whose report lacks a matching one.
  */
-other: number | null, other_name: string | null, type: FindingType, first_ms: number, last_ms: number, corrected: number, covered_afterwards: number, dismissed: number, changed: number, uncertain: number, state_uncertain: boolean, } & ({ [key in "open" | "answered" | "established" | "cleared"]: number })>;
+other: number | null, other_name: string | null, type: FindingType, first_ms: number, last_ms: number, corrected: number, covered_afterwards: number, dismissed: number, changed: number, uncertain: number, state_uncertain: boolean,
+/**
+ * The same findings, by the bureau on whose word they rest.
+ */
+on_word_of: ReadonlyArray<WordStates>, } & ({ [key in "open" | "answered" | "established" | "cleared"]: number })>;
 
 export type PairVolume = Readonly<{ provider: number | null, provider_name: string | null, consumer: number | null, consumer_name: string | null, exchanges: number, served: number, data_sets: ReadonlyArray<DataSetVolume>, }>;
 
@@ -522,11 +557,19 @@ export type Pending = Readonly<{ id: string,
 /**
  * The first person's subject.
  */
-preparer: string,
+preparer: string, prepared_at_ms: number,
+/**
+ * The route of the first review.
+ */
+route: string,
 /**
  * In base64.
  */
-record: string, }>;
+record: string,
+/**
+ * There is none while it waits.
+ */
+ending: WriteEnding | null, }>;
 
 /**
  * An end of 0 is open.
@@ -616,6 +659,11 @@ pilot: Pilot, reader: Audience, states: ReadonlyArray<PairStates>, }>;
  * Whether the confirmations of a write, the last of which has failed, have left records in the ledger.
  */
 export type Recorded = "no" | "partly" | "unknown";
+
+/**
+ * An application of this bureau that was refused recently. It needs no reply.
+ */
+export type RefusedApplication = Readonly<{ application: number, data_sets: ReadonlyArray<string>, event: Event, }>;
 
 /**
  * Something that could not be read, applied or confirmed.
@@ -724,13 +772,25 @@ records: ReadonlyArray<string>,
 /**
  * How many findings, records or grants it is about.
  */
-covers: number, readers: Readers, notes: ReadonlyArray<Note>, warnings: ReadonlyArray<Warning>, }>;
+covers: number, readers: Readers, notes: ReadonlyArray<Note>, warnings: ReadonlyArray<Warning>,
+/**
+ * Whether its confirmation will only make it wait for a second person.
+ */
+waits: boolean,
+/**
+ * The routes of the waiting writes that its record would make outdated.
+ */
+outdates: ReadonlyArray<string>, }>;
 
 export type SentProblem = Readonly<{ class: FailureClass, reason: string | null, message: string, advice: string | null, code?: string, leaves?: ReadonlyArray<number>, recorded?: Recorded,
 /**
  * The record that has changed the object of a refused write.
  */
 changed_by?: number,
+/**
+ * What has become of a write that no longer waits for a second person.
+ */
+ending?: WriteEnding,
 /**
  * Only for an unlisted person, who needs it to be listed.
  */
@@ -758,7 +818,11 @@ export type SideUse = Readonly<{
 /**
  * One member's current counter.
  */
-rows: number | null, last_use: LastUse | null, }>;
+rows: number | null, last_use: LastUse | null,
+/**
+ * Its accesses in the reviewed days that state no purpose or no items, although the grant limits them.
+ */
+unstated: Unstated, }>;
 
 /**
  * The person who makes a call, with the roles that the settings give at that moment.
@@ -793,6 +857,11 @@ export type Traffic = Readonly<{
  */
 days: ReadonlyArray<DayVolume>, pairs: ReadonlyArray<PairVolume>, overview: Overview, }>;
 
+/**
+ * How many of one side's accesses left out a value that their grant limits.
+ */
+export type Unstated = Readonly<{ purpose: number, items: number, }>;
+
 export type Usage = Readonly<{ years: ReadonlyArray<number>, counts: PersonCounts, uses: ReadonlyArray<PersonUse>, scheme_doubtful: boolean, not_covered: ReadonlyArray<string>, may_lack_decisions: boolean, }>;
 
 /**
@@ -811,12 +880,25 @@ export type ViewList = Readonly<{ views: ReadonlyArray<View>, }>;
  */
 export type Voice = "own" | "unattributed" | "third_party";
 
+/**
+ * The file of a pending write has these too.
+ */
 export type Warning = Readonly<{ code: ShownWarningCode, leaves: ReadonlyArray<number>, text: string, }>;
 
 /**
  * The name of a [`Warning`].
  */
-export type WarningCode = "backdated" | "expired" | "first_quota" | "parallel" | "still_waits" | "ends_sharing" | "unlisted_applicant";
+export type WarningCode = "backdated" | "expired" | "scheduled" | "gap" | "first_quota" | "parallel" | "still_waits" | "ends_sharing" | "unlisted_applicant";
+
+/**
+ * The findings of a row that rest on one bureau's word.
+ */
+export type WordStates = Readonly<{ bureau: number, bureau_name: string, } & ({ [key in "open" | "answered" | "established" | "cleared"]: number })>;
+
+/**
+ * What has become of a write that waited for a second person. `by` is a person's subject.
+ */
+export type WriteEnding = Readonly<{ "state": "recorded", by: string, leaf: number, digest: string, } | { "state": "discarded", by: string, at_ms: number, reason: string, } | { "state": "outdated", changed_by: number | null, }>;
 
 /**
  * Which calendar applies to a year.

@@ -10,11 +10,14 @@ use crate::ledger::now_ms;
 use crate::samples::with;
 
 pub(super) const DATA_SET: &str = "dataset:births";
+pub(super) const GRANTEE: &str = "org:hefei-clinic";
 pub(super) const FIRST: &str = "approver";
 pub(super) const SECOND: &str = "second";
 
 /// A console with two approvers, and the leaf of its entry.
 pub(super) fn start(bureaus: &Bureaus, required: &str) -> (Console, u64) {
+    bureaus.by_majority(&["hefei"], &format!("muniment party add hefei {GRANTEE}"));
+
     let console = Console::start_as(bureaus, "hefei", "clerk", "");
     console.edit(
         "[staff]",
@@ -26,7 +29,7 @@ pub(super) fn start(bureaus: &Bureaus, required: &str) -> (Console, u64) {
 }
 
 pub(super) fn grant(seen: u64, purpose: &str) -> Value {
-    json!({"data_set": DATA_SET, "seen": seen, "grantee": "bozhou", "terms": {"purposes": [purpose]}})
+    json!({"data_set": DATA_SET, "seen": seen, "grantee": GRANTEE, "terms": {"purposes": [purpose]}})
 }
 
 pub(super) fn pending(console: &Console, person: &str) -> Vec<Value> {
@@ -45,7 +48,7 @@ pub(super) fn hold(console: &Console, route: &str, request: &Value) -> Value {
 
 #[test]
 fn another_approver_records_a_grant_once_and_both_can_be_found() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
 
     let first = console.prepare(FIRST, "grant", &grant(entry, "care"));
@@ -97,7 +100,7 @@ fn another_approver_records_a_grant_once_and_both_can_be_found() {
 
 #[test]
 fn a_change_in_between_stops_it_and_a_suspension_does_not_wait() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
     let leaf = console.write(SECOND, "second-confirmation", &hold(&console, "grant", &grant(entry, "care")));
 
@@ -123,7 +126,7 @@ fn a_change_in_between_stops_it_and_a_suspension_does_not_wait() {
 
 #[test]
 fn one_approver_cannot_get_around_the_mark_of_personal_data() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "personal-data");
     console.write(FIRST, "grant", &grant(entry, "care"));
 

@@ -12,7 +12,7 @@ use muniment_proto::v1::QueryRequest;
 use prost::Message as _;
 use serde_json::{Value, json};
 
-use super::second_person::{DATA_SET, FIRST, SECOND, grant, hold, pending, start};
+use super::second_person::{DATA_SET, FIRST, GRANTEE, SECOND, grant, hold, pending, start};
 use super::server::{Console, subject};
 use super::{printed, written};
 use crate::bureaus::Bureaus;
@@ -47,7 +47,7 @@ fn listed_endings(console: &Console, person: &str) -> Vec<Value> {
 
 #[test]
 fn a_discarded_write_stays_discarded_and_its_preparer_is_told() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
     let (retry, waiting) = confirm_first(&console, "grant", &grant(entry, "care"));
     let reviewed = console.prepare(SECOND, "second-confirmation", &waiting);
@@ -77,7 +77,7 @@ fn a_discarded_write_stays_discarded_and_its_preparer_is_told() {
 
 #[test]
 fn a_retry_finds_its_own_grant_whatever_has_happened_since() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
     let (retry, waiting) = confirm_first(&console, "grant", &grant(entry, "care"));
 
@@ -93,7 +93,7 @@ fn a_retry_finds_its_own_grant_whatever_has_happened_since() {
 
 #[test]
 fn a_corrected_title_and_another_data_sets_grant_leave_it_waiting() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
     let other = console.write(FIRST, "publish", &json!({"code": "deaths", "entry": {"title": "Deaths"}}));
 
@@ -113,11 +113,10 @@ fn a_corrected_title_and_another_data_sets_grant_leave_it_waiting() {
 
 #[test]
 fn a_refusal_warns_of_the_waiting_approval_and_makes_it_outdated() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
-    let applied = json!({"data_set": DATA_SET, "seen": entry, "text": "", "terms": {"purposes": ["care"]}});
-    let application =
-        Console::start_as(&bureaus, "bozhou", "clerk", "").write("applicant", "apply", &applied);
+    let applied = json!({"data_set": DATA_SET, "seen": entry, "applicant": GRANTEE, "text": "", "terms": {"purposes": ["care"]}});
+    let application = console.write("applicant", "apply", &applied);
 
     let (retry, _) = confirm_first(&console, "approve", &json!({"application": application, "terms": {}}));
     let refusal = json!({"application": application, "text": "No basis"});
@@ -132,7 +131,7 @@ fn a_refusal_warns_of_the_waiting_approval_and_makes_it_outdated() {
 
 #[test]
 fn the_first_review_says_that_it_will_wait_and_the_second_has_its_warnings() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
     console.write(SECOND, "second-confirmation", &hold(&console, "grant", &grant(entry, "care")));
 
@@ -167,7 +166,7 @@ fn file_name(waiting: &Value) -> String {
 
 #[test]
 fn a_second_confirmation_that_a_crash_interrupts_cannot_be_discarded_and_is_recorded_once() {
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
 
     for (purpose, has_reached_ledger) in [("care", false), ("study", true)] {
@@ -196,7 +195,7 @@ fn reviews_expire_and_periods_end_under_a_moved_clock() {
         return print_note("SKIPPED: faketime IS NOT INSTALLED");
     };
     let library = String::from_utf8(library.stdout).unwrap();
-    let bureaus = Bureaus::bootstrap(&["hefei", "bozhou"], "");
+    let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let move_clock = |console: Console, offset: &str| {
         let clock =
             [("LD_PRELOAD", library.trim()), ("FAKETIME", offset), ("FAKETIME_DONT_FAKE_MONOTONIC", "1")];
