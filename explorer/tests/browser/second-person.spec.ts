@@ -12,6 +12,7 @@ import { button, review } from "../support/writes";
 import { test as base, card, expect, fact } from "./fixtures";
 
 const DATA_SET = "dataset:herbs";
+const CLINIC = "org:hefei-clinic";
 const WAITING = "Waiting for a second person";
 
 interface Approver {
@@ -20,7 +21,7 @@ interface Approver {
   readonly subject: string;
 }
 
-/** Bozhou's console requires two approvers. Li prepares, Wang confirms, and Zhao gets in between. */
+/** Hefei's console requires two approvers. Li prepares, Wang confirms, and Zhao gets in between. */
 interface Office extends Deployment {
   readonly ledger: DevLedger;
   readonly li: Approver;
@@ -30,11 +31,12 @@ interface Office extends Deployment {
 
 const test = base.extend<{ office: Office }>({
   office: async ({ page, browser, origins, newLedger }, use) => {
-    const ledger = await newLedger("--nodes", "2");
+    const ledger = await newLedger("--nodes", "1");
+    await ledger.run("hefei-admin", "party", "add", "hefei", CLINIC);
     const items = ["--item", "name=Herb name", "--item", "origin=Place of origin"];
-    await ledger.run("bozhou", "catalogue", "publish", "herbs", "--title", "Herbs", ...items);
+    await ledger.run("hefei", "catalogue", "publish", "herbs", "--title", "Herbs", ...items);
 
-    const deployment = await deploy(ledger, "bozhou");
+    const deployment = await deploy(ledger, "hefei");
     const others = await Promise.all([browser.newPage(), browser.newPage()]);
     const signIn = async (page: Page, user: string): Promise<Approver> => {
       await deployment.provider.addUser(user);
@@ -93,14 +95,14 @@ async function visit({ page }: Approver, route: string): Promise<void> {
 async function fillInGrant(person: Approver, purpose: string): Promise<void> {
   await visit(person, `data-set/${DATA_SET}`);
   await button(person.page, "Grant it").click();
-  await person.dialog.getByLabel("Grantee", { exact: true }).selectOption({ label: "hefei" });
+  await person.dialog.getByLabel("Grantee", { exact: true }).selectOption(CLINIC);
   await person.dialog.getByLabel("Purposes").fill(purpose);
 }
 
 async function makeGrantWait(person: Approver, purpose: string): Promise<void> {
   const { last_leaf } = await call<{ last_leaf: number }>(person, "data-set", { data_set: DATA_SET });
   const terms = { purposes: [purpose] };
-  await write(person, "grant", { data_set: DATA_SET, seen: last_leaf, grantee: "hefei", terms });
+  await write(person, "grant", { data_set: DATA_SET, seen: last_leaf, grantee: CLINIC, terms });
 }
 
 function press({ dialog }: Approver, name: string | RegExp): Promise<void> {
@@ -259,7 +261,9 @@ async function expectOutcome(
 
 test("whichever call is lost, a retry after a restart ends with the true outcome", async ({ office }) => {
   test.setTimeout(30 * 60_000);
-  const cases = STEPS.flatMap((step) => LOSSES.flatMap((loss) => MOVES.map((move) => ({ step, loss, move }))));
+  const cases = STEPS.flatMap((step) =>
+    LOSSES.flatMap((loss) => MOVES.map((move) => ({ step, loss, move }))),
+  );
 
   for (const [number, { step, loss, move }] of cases.entries()) {
     await test.step(`the ${loss} of ${step.name} is lost, and Zhao ${move}`, async () => {
@@ -341,7 +345,16 @@ test("the pages show what waits, and the second person sees what the first saw",
   test.slow();
   const { ledger, li, wang } = office;
   const apply = async (purpose: string): Promise<number> => {
-    const wish = ["--purpose", purpose, "--item", "origin", "--scenario", "Checks at markets"];
+    const wish = [
+      "--applicant",
+      CLINIC,
+      "--purpose",
+      purpose,
+      "--item",
+      "origin",
+      "--scenario",
+      "Checks at markets",
+    ];
     return (
       await ledger.json<{ leaf: number }>("hefei", "application", "submit", "--data-set", "herbs", ...wish)
     ).leaf;
@@ -363,7 +376,7 @@ test("the pages show what waits, and the second person sees what the first saw",
     const application = await apply("care");
     await approve(application);
     await expect(card(li.page, WAITING)).toContainText("Prepared by you");
-    await ledger.run("bozhou", "catalogue", "update", "herbs", "--title", "Medicinal herbs");
+    await ledger.run("hefei", "catalogue", "update", "herbs", "--title", "Medicinal herbs");
 
     await goTo(wang.page, "Home");
     await expect(card(wang.page, "What waits for us")).toContainText(

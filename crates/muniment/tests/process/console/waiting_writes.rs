@@ -228,7 +228,11 @@ fn the_log_says_who_read_what_and_names_no_person_or_licence() {
     let bureaus = Bureaus::bootstrap(&["hefei"], "");
     let (console, entry) = start(&bureaus, "all");
 
-    let question = Question { licences: vec!["licence:food/F-101".to_owned()], ..Question::default() };
+    let question = Question {
+        submitters: vec![1],
+        licences: vec!["licence:food/F-101".to_owned()],
+        ..Question::default()
+    };
     let suite = TrustFile::from_json(&fs::read(bureaus.at("trust.json")).unwrap()).unwrap().suite;
     let question_digest = question.digest(suite).0.to_vec().into();
     let query = QueryRequest { question: Some(question), question_digest, ..Default::default() };
@@ -244,7 +248,7 @@ fn the_log_says_who_read_what_and_names_no_person_or_licence() {
     assert_eq!(
         Vec::from_iter(log.lines().filter_map(|line| Some(line.split_once(&start)?.1))),
         [
-            r#"route="Query" of={"licences":"..."}"#,
+            r#"route="Query" of={"licences":"...","submitters":[1]}"#,
             r#"route="data-set" of={"data_set":"dataset:births"}"#,
             &format!(r#"route="grants" of={{"leaf":{entry}}}"#),
             r#"route="grants" of={"leaf":"..."}"#,
