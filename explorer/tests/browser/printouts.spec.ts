@@ -274,7 +274,7 @@ for (const [locale, words] of [
       await ledger.submit("hefei", {
         objection_raised: { provider: "bureau:hefei", data_set: "dataset:roads" },
       });
-      await run("access record --data-set roads --exchange first --consumer org:clinic");
+      await run("access record --data-set roads --exchange first --consumer org:clinic --unlisted");
 
       await asInProvince(page);
       await withBureaus(page, locale === "en" ? "City Data Resources Bureau" : "某某市数据资源管理局");

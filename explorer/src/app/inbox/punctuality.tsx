@@ -25,9 +25,6 @@ import { useDutyRow } from "./rows";
 
 const STATES = ["open", "overdue", "answered late", "never answered"] as const;
 
-/** More bureaus are printed in two columns, so that the report keeps to two pages. */
-const ONE_COLUMN_MAX = 6;
-
 /** One count, and the list behind it. */
 type Selection = Pick<Duty, "owed_by" | "state">;
 
@@ -113,7 +110,7 @@ function Counts({ duties }: { duties: readonly Duty[] }): JSX.Element {
 
   return (
     <>
-      <div class={bureaus.length > ONE_COLUMN_MAX ? "punctuality long" : "punctuality"}>
+      <div class="punctuality">
         <Table columns={columns} rows={bureaus} rowKey={String} />
       </div>
       {chosen && (
