@@ -182,7 +182,8 @@ fn a_provider_cannot_move_a_due_date_by_updating_its_entry() {
 
     write(ledger, "hefei", &format!("application refuse {quick} --reason No"));
     assert_eq!(waiting(ledger, "hefei", "leaf"), json!([slow, mixed]));
-    assert_eq!(waiting(ledger, "bozhou", "leaf"), json!([]));
+    assert_eq!(waiting(ledger, "bozhou", "leaf"), json!([quick]));
+    assert_eq!(waiting(ledger, "bozhou", "kind"), json!(["refusal"]));
 }
 
 #[test]
