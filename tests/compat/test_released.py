@@ -23,8 +23,6 @@ ADDED_TO_PACKAGE = {
     ("62ff261a", "opaque"): [32, 33, 36, 37, 38, 39],
     ("62ff261a", "question"): [38, 39],
 }
-# The approvals of Wuhu's name, which a new package leaves out where that bureau only signs.
-NAMES_OF_SIGNERS = {("62ff261a", stored): [12, 13] for stored in ("leaves", "opaque", "cases.zip")}
 
 
 class Unchanged(fixture.SharedLedger):
@@ -248,9 +246,13 @@ class Since03(fixture.SharedLedger):
                 current["records"] = [record for record in current["records"] if not record["proves_name"]]
 
             added = ADDED_TO_PACKAGE.get((self.release.name, stored), [])
+            # A new package also proves the names of the bureaus that only sign.
+            known = {record["leaf"] for record in released["records"]}.union(added)
+            current["records"] = [
+                record for record in current["records"] if record["leaf"] in known or not record["proves_name"]
+            ]
             kept = [record for record in current["records"] if record["leaf"] not in added]
-            dropped = NAMES_OF_SIGNERS.get((self.release.name, stored), [])
-            self.assertEqual(kept, [record for record in released["records"] if record["leaf"] not in dropped], stored)
+            self.assertEqual(kept, released["records"], stored)
             gained = {record["leaf"]: record["matches"] for record in current["records"] if record not in kept}
             self.assertEqual(gained, dict.fromkeys(added, False), stored)
 
