@@ -40,7 +40,7 @@ pub(crate) struct SetArguments {
     /// Keep the reports about this data set, given by its code or title.
     #[arg(long, value_name = "NAME", group = "scope")]
     data_set: Option<String>,
-    /// The providing bureau or department, if several have a data set of that name.
+    /// The providing bureau or party, if several have a data set of that name.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["authorisation", "leaves"])]
     provider: Option<String>,
     /// Keep the reports that cite this grant.

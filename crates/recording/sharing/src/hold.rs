@@ -23,7 +23,7 @@ pub enum HoldScope {
     DataSet {
         /// Its code or title.
         name: String,
-        /// The providing bureau or department, if several have a data set of that name.
+        /// The providing bureau or party, if several have a data set of that name.
         provider: Option<String>,
     },
     /// The reports that cite a grant.
