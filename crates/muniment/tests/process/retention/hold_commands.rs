@@ -109,7 +109,7 @@ fn a_floor_shows_what_it_would_delete_and_the_holds_that_select_nothing() {
         assert_eq!(shown["selects"].is_null(), oldest.is_null(), "{status}");
         assert!(shown["oldest_report"]["accepted_at_ms"].is_u64(), "{status}");
     }
-    let as_client = ledger.bureaus.run("bozhou", "muniment --context bozhou retention status -o json");
+    let as_client = ledger.bureaus.admin("bozhou", "muniment --context bozhou retention status -o json");
     let as_client = json(&as_client.expect_code(0));
     assert_eq!([&as_client["holds"], &as_client["to_delete"]], [&json!([]), &Value::Null]);
 

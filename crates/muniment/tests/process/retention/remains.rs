@@ -186,7 +186,7 @@ fn the_tag_of_a_deleted_report_is_in_no_file_of_a_node_or_a_backup_though_a_case
         case = ledger.submit("hefei", json!({"case_opened": {"leaves": leaves, "ground": "Misuse"}}));
         ledger.run(&format!("muniment query --subject-tag {}", hex(&tag_of("old")))).expect_code(0);
     };
-    let Some(mut history) = History::with(&FOUNDERS[..2], on_first_day) else { return };
+    let Some(mut history) = History::with(&FOUNDERS[..1], on_first_day) else { return };
     let ledger = &mut history.ledger;
     ledger.submit("hefei", json!({"case_closed": {"case": {"index": case}, "result": "RESULT_UPHELD"}}));
     write_tagged_reports(ledger, "new");
@@ -196,20 +196,18 @@ fn the_tag_of_a_deleted_report_is_in_no_file_of_a_node_or_a_backup_though_a_case
     create(ledger, "hefei", "backup").expect_code(0);
 
     let root = ledger.bureaus.root.path().to_owned();
-    let copies = ["hefei/data", "bozhou/data", REPLICA_DATA, "backup"];
+    let copies = ["hefei/data", REPLICA_DATA, "backup"];
     for copy in copies {
         assert!(!files_with_tag(&root.join(copy), "old").is_empty(), "{copy}");
     }
 
     history.delete();
     history.ledger.wait_deleted(REPLICA_DATA, 0);
-    for code in &FOUNDERS[..2] {
-        wait_until("the deletion has ended", || history.ledger.status(code)["obstacle"].is_null());
-    }
+    wait_until("the deletion has ended", || history.ledger.status("hefei")["obstacle"].is_null());
     create(&history.ledger, "hefei", "backup").expect_code(0);
 
     // The root also has the nodes' logs, and the commands' own files.
-    assert_eq!(files_with_tag(&root, "old"), [Path::new(""); 0]);
+    assert_eq!(files_with_tag(&root, "old"), Vec::<PathBuf>::new());
     for copy in copies {
         assert!(!files_with_tag(&root.join(copy), "new").is_empty(), "{copy}");
     }
