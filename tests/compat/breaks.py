@@ -16,6 +16,7 @@ CHECKS = {
     "values": fixture.RELEASES,
     "adopted": fixture.RELEASES,
     "follower": fixture.SINCE_0_5,
+    "aged": fixture.SINCE_0_6,
     "export": fixture.SINCE_0_5,
 }
 OLDEST_FIRST = list(fixture.RULES)

@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import interface
-from cluster import BUREAUS, Cluster, Json, directory, event, run, wait_until
+from cluster import BUREAUS, Cluster, Defer, Json, directory, event, run, wait_until
 
 RELEASES = sorted(path for path in (Path(__file__).resolve().parent / "releases").iterdir() if path.is_dir())
 LOGS = Path(__file__).resolve().parent / "logs"
@@ -26,14 +26,20 @@ SINCE_0_3 = [release for release in LATER if release.name != "023e893e"]
 SINCE_0_4 = [release for release in SINCE_0_3 if release.name != "cbd94cdc"]
 # These also have rules version 5, a catalogue, applications, licence terms, stores, exports and an audit's state.
 SINCE_0_5 = [release for release in SINCE_0_4 if release.name != "62ff261a"]
+# These also have rules version 6, permits, departments, sheets, waiting writes and a ledger with deleted reports.
+SINCE_0_6 = [release for release in SINCE_0_5 if release.name != "b276367e"]
 # The rules version of each release's stored ledger, and of a ledger that the release starts. The oldest is first.
-RULES = {FIRST: 1, "023e893e": 2, "cbd94cdc": 3, "62ff261a": 4, "b276367e": 5}
+RULES = {FIRST: 1, "023e893e": 2, "cbd94cdc": 3, "62ff261a": 4, "b276367e": 5, "6a6bd52b": 6}
 # Only this release's programs, scripts and manifests must keep working.
 PREVIOUS = Path(__file__).resolve().parent / "releases" / list(RULES)[-1]
 # The rules version that an import needs.
 IMPORT_RULES = 5
 # The bureau that joined the ledger of a later release, and whose replica and backup are stored with it.
 JOINED = "fuyang"
+# The departments of that bureau.
+HEALTH, POLICE = "org:fuyang-health", "org:fuyang-police"
+# The exit code of a command that needs a deleted report.
+PRUNED = 8
 # The bureaus in `founders/`, whose ledger has not begun.
 FOUNDERS = ("anqing", "chizhou", "tongling")
 
@@ -89,14 +95,14 @@ def for_each(releases: list[Path], tests: type) -> dict[str, type]:
     }
 
 
-def open_ledger(defer: Callable[[Callable[[], object]], object], release: Path, programs: Path) -> tuple[Cluster, Json]:
+def open_ledger(defer: Defer, release: Path, programs: Path, name: str = "ledger") -> tuple[Cluster, Json]:
     """A copy of a release's ledger, and what the release answered about it.
 
     `defer` is a test's `addCleanup`, or `addClassCleanup` for a ledger that the tests of a class share.
     """
     home = tempfile.TemporaryDirectory()
     defer(home.cleanup)
-    cluster = unpack(release, Path(home.name), programs)
+    cluster = unpack(release, Path(home.name), programs, name)
     defer(cluster.kill_all)
     return cluster, json.loads((release / "answers.json").read_text())
 
@@ -131,6 +137,25 @@ def allow_imports(cluster: Cluster, release: Path) -> None:
     """The upgrade step for a release whose ledger has rules that are too old for an import."""
     if RULES[release.name] < IMPORT_RULES:
         cluster.adopt_rules(NEWEST_RULES)
+
+
+def add_department_context(cluster: Cluster) -> None:
+    """Adds the context `health`, with the certificate of the joined bureau's health department."""
+    cluster.reserve("health")["client"] = cluster.addresses[JOINED]["client"]
+    cluster.add_context("health", JOINED)
+
+    issued = cluster.home / "ledger" / JOINED / "clients/health"
+    cluster.muniment("health", "context", "set", "health", f"--certificate={issued}.pem", f"--key={issued}.key")
+
+
+def is_deleted(cluster: Cluster, context: str, leaf: int) -> bool:
+    read = cluster.muniment(context, "record", "get", str(leaf), code=None)
+    assert read.returncode in (0, PRUNED), read.stderr
+    return read.returncode == PRUNED
+
+
+def files_with(root: Path, content: bytes) -> list[Path]:
+    return [file for file in root.rglob("*") if file.is_file() and content in file.read_bytes()]
 
 
 def assert_eventually_none(find: Callable[[], list[str]]) -> None:

@@ -1,7 +1,7 @@
 """Records what a release stores and offers: `record.py PROGRAMS SOURCE OUT POSTGRES`.
 
 PROGRAMS has the release's three programs, SOURCE its checkout, OUT is its directory below `releases/`, and POSTGRES
-has PostgreSQL's programs. Go and MariaDB must be installed.
+has PostgreSQL's programs. Go, MariaDB and faketime must be installed.
 """
 
 import json
@@ -12,6 +12,7 @@ import tempfile
 from pathlib import Path
 
 import record_bridges
+import record_departments
 import record_deployment
 import record_evidence
 import record_findings
@@ -19,7 +20,10 @@ import record_followers
 import record_founders
 import record_licences
 import record_outbox
+import record_permits
+import record_retention
 import record_sharing
+import record_sheets
 from record_deployment import DAYS
 
 import fixture
@@ -147,7 +151,8 @@ def request_outside(home: Path, programs: Path) -> Json:
     (home / "ledger/outside").mkdir()
     request = "outside request --founding founding --bureau 100 --days 3660 --out outside/outside --output json"
     requested = json.loads(run([*muniment, *request.split()], home / "ledger").stdout)
-    run([*muniment, "context", "set", "outside", "--state", "state/outside"], home / "ledger")
+    options = ["--state=state/outside", "--trusted-member=hefei.dev.anhui.example"]
+    run([*muniment, "context", "set", "outside", *options], home / "ledger")
     return requested
 
 
@@ -283,7 +288,10 @@ def write_ledger(home: Path, programs: Path, source: Path, out: Path, postgres_p
         leaves["outside"], proposal = admitted["leaf"], sorted(interface.fields(admitted))
         leaves |= record_findings.write(cluster)
         leaves |= record_sharing.write(cluster, source)
-        deployment = record_deployment.write(cluster, leaves["console"])
+        leaves |= record_permits.write(cluster)
+        record_sheets.write(cluster)
+        leaves |= record_departments.write(cluster, DAYS)
+        deployment = record_deployment.write(cluster, leaves)
         record_founders.write(cluster)
 
         fixture.fill_log(cluster, "bozhou", 2.5)
@@ -345,8 +353,6 @@ def questions(leaves: dict[str, int]) -> tuple[list[str], list[str]]:
         f"hefei record get {leaves['corrected']}",
         # Bozhou reads Hefei's records of a name on its party list.
         "bozhou query --consumer org:housing",
-        f"hefei tag usage --keys tag-keys <<< {record_evidence.PERSON}",
-        f"hefei tag usage --keys tag-keys --proven <<< {record_evidence.PERSON}",
         *(f"{bureau} report reconcile --all --since 2025-06 --until 2025-07" for bureau in ("hefei", "wuhu")),
         "wuhu report effectiveness --before 2024-01..2025-01 --after 2025-01..2026-01",
         f"hefei tag usage --keys replaced-keys <<< {record_evidence.PERSON}",
@@ -357,6 +363,8 @@ def questions(leaves: dict[str, int]) -> tuple[list[str], list[str]]:
         f"bozhou case show {leaves['upheld case']}",
         f"wuhu query --data-set {record_findings.DATA_SET} --kind access_executed",
         *record_sharing.values(leaves),
+        *record_permits.values(leaves),
+        *record_sheets.values(),
     ]
     fields = [
         "bozhou flag list --limit 3",
@@ -389,6 +397,8 @@ def questions(leaves: dict[str, int]) -> tuple[list[str], list[str]]:
         "hefei access refusals bridges/nginx/api.refused --mapping bridges/nginx/api.toml --totals",
         *(f"hefei {command}" for command in IMPORTS),
         *record_sharing.fields(leaves),
+        *record_permits.fields(),
+        *record_sheets.fields(),
     ]
     return values, fields
 
@@ -416,8 +426,23 @@ def record_ledger(programs: Path, source: Path, out: Path, postgres_programs: Pa
     return answers
 
 
+def record_aged_ledger(programs: Path, out: Path) -> Json:
+    with tempfile.TemporaryDirectory() as scratch:
+        written = record_retention.write(Path(scratch), programs)
+        pack(Path(scratch), ".", out / "aged.tar.xz")
+
+    with tempfile.TemporaryDirectory() as scratch:
+        cluster = fixture.unpack(out, Path(scratch), programs, "aged")
+        try:
+            return written | record_retention.answers(cluster, written["leaves"])
+        finally:
+            cluster.kill_all()
+
+
 def record_answers(programs: Path, out: Path, answers: Json) -> None:
     """Asks the release about its stored ledger, and adds that to `answers`."""
+    offered_before = [line for file in out.parent.glob("*/interface.txt") for line in file.read_text().splitlines()]
+
     with tempfile.TemporaryDirectory() as scratch:
         cluster = fixture.unpack(out, Path(scratch), programs)
         try:
@@ -433,11 +458,12 @@ def record_answers(programs: Path, out: Path, answers: Json) -> None:
             answers["bridges"] = {name: record_bridges.answers(cluster, name) for name in record_bridges.NAMES}
             answers["proposal"] = fixture.proposal_fields(cluster)
             once = [*ONCE, *record_findings.once(answers["leaves"]), *record_sharing.once(answers["leaves"])]
+            once += record_permits.once()
             answers["fields once"] = {command: fixture.fields(cluster, command) for command in once}
             replica = cluster.start_replica(JOINED)
             cluster.wait_ready()
             cluster.records(replica)
-            lines = interface.of(cluster)
+            lines = sorted(interface.of(cluster) + interface.hidden_flags(programs, offered_before))
             answers["judged"] = judged(cluster, answers["leaves"]["quota"])
         finally:
             cluster.kill_all()
@@ -472,7 +498,8 @@ def main() -> None:
     programs, source, out, postgres_programs = (Path(argument).resolve() for argument in sys.argv[1:])
     for suite in SUITES:
         record_receipts(programs, suite, out / "receipts" / suite)
-    record_answers(programs, out, record_ledger(programs, source, out, postgres_programs))
+    answers = record_ledger(programs, source, out, postgres_programs)
+    record_answers(programs, out, answers | {"aged": record_aged_ledger(programs, out)})
     record_imports(programs, source, out)
     shutil.copytree(source / "deploy", out / "deploy")
 

@@ -5,18 +5,21 @@
 
 import json
 import shutil
+from pathlib import Path
 
+import record_departments
 from staff_console import HOST, Console
 from units import Units, watched
 
 import interface
 from cluster import ENVIRONMENT, SMALL_LOG, Cluster, Json, run
-from fixture import JOINED
+from fixture import HEALTH, JOINED
 
 # The longest validity that `munimentd setup issue` accepts. The certificates of `munimentd dev` do not expire.
 DAYS = "65535"
 STAFF = {"li": ["responder", "exporter"], "wang": ["reader"], "zhao": ["grantor", "supervisor"], "left": []}
-STAFF |= {"chen": ["applicant", "approver"], "liu": ["enquirer"]}
+STAFF |= {"chen": ["applicant", "approver"], "liu": ["enquirer"], "zhou": ["approver"]}
+SCOPED_STAFF = f'"sun" = {{ roles = ["approver"], acts_for = ["{HEALTH}"] }}\n'
 SECRETS = dict.fromkeys(("OAUTH2_PROXY_CLIENT_SECRET", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"), "synthetic")
 SYSTEMD = (
     "--to systemd --replica --watcher --backups /srv/backups --stamps https://tsa.example/ --stamps-ca tsa.pem"
@@ -42,12 +45,19 @@ def deploy(cluster: Cluster, directory: str, options: str) -> None:
     cluster.munimentd("setup", "deploy", directory)
 
 
+def prepend(file: Path, text: str) -> None:
+    file.write_text(text + file.read_text())
+
+
 def write_directories(cluster: Cluster) -> None:
     own = cluster.home / "ledger" / JOINED
     cluster.add_context(JOINED, JOINED)
     cluster.muniment(JOINED, "tag", "keys", own / "tag-keys", "--from=2025")
     mapping = (cluster.home / "lookups.toml").read_text().replace('"csv"', '"json-lines"')
     (cluster.home / "persons.toml").write_text(mapping.replace("org:example", f"bureau:{JOINED}"))
+
+    # The file of `munimentd config default` has this key. A deployment copies it into the unit's file and the overlay.
+    prepend(own / "munimentd.toml", 'rollback_check = "all"\n')
 
     # A first deployment must not leave the member's data behind.
     cluster.stop(JOINED)
@@ -57,8 +67,10 @@ def write_directories(cluster: Cluster) -> None:
     cluster.start(JOINED, settings=SMALL_LOG)
     cluster.wait_ready()
 
+    prepend(own / "console/console.toml", 'second_person = "all"\n')
     with (own / "console/console.toml").open("a") as settings:
         settings.writelines(f'"{subject}" = {json.dumps(roles)}\n' for subject, roles in STAFF.items())
+        settings.write(SCOPED_STAFF)
     with (own / "console/oauth2-proxy.toml").open("a") as settings:
         settings.write('cookie_expire = "30m"\n')
     cluster.munimentd("setup", "deploy", own)
@@ -72,15 +84,17 @@ def write_directories(cluster: Cluster) -> None:
         overlay.write("commonAnnotations: { owner: operations }\n")
 
 
-def write(cluster: Cluster, finding: int) -> Json:
-    """Deploys, and answers a finding in the console. Of the server, only the state in `server/var` is kept."""
+def write(cluster: Cluster, leaves: dict[str, int]) -> Json:
+    """Deploys, and works in the console. Of the server, only the state in `server/var` is kept."""
     write_directories(cluster)
     units = Units(cluster)
     units.install()
 
     console = Console(units)
     console.start()
-    reply = console.explain("li", finding)
+    finding = leaves["console"]
+    reply = console.explain("li", finding, seen=cluster.records(JOINED)[-1]["leaf"])
+    waiting = record_departments.leave_waiting(cluster, console, leaves)
     cluster.kill("muniment-console")
 
     units.start("muniment-watcher")
@@ -89,4 +103,4 @@ def write(cluster: Cluster, finding: int) -> Json:
 
     for installed in ("etc", "run"):
         shutil.rmtree(units.root / installed)
-    return {"staff": STAFF, "finding": finding, "reply": reply, "watcher": metrics}
+    return {"staff": STAFF, "finding": finding, "reply": reply, "waiting": waiting, "watcher": metrics}

@@ -59,7 +59,7 @@ def once(leaves: dict[str, int]) -> list[str]:
 
 
 def is_decided(findings: list[Json]) -> bool:
-    return bool(findings) and all(finding["established_by"] in ("acceptance", "case") for finding in findings)
+    return bool(findings) and all(finding["state"] == "established" for finding in findings)
 
 
 def without_assessments(value: Json) -> Json:

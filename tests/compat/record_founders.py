@@ -1,6 +1,6 @@
 """The part of `record.py` that stores, in `founders/`, three directories of a ledger that has not begun.
 
-The first bureau has its unspent ticket. The last made its keys with only the required options.
+The first bureau has its unspent ticket.
 """
 
 from record_deployment import DAYS
@@ -16,8 +16,7 @@ def write(cluster: Cluster) -> None:
     for code in FOUNDERS:
         options = [f"--code={code}", "--region=gbt2260:340800", f"--trust-domain={code}.example"]
         options += [f"--peer-address={cluster.free_address()}", f"--client-address={cluster.free_address()}"]
-        ticket = [] if code == FOUNDERS[-1] else ["--ticket"]
-        cluster.munimentd("setup", "new", f"founders/{code}", *LEDGER, *options, *ticket)
+        cluster.munimentd("setup", "new", f"founders/{code}", *LEDGER, *options)
 
     founder_files = [f"founders/{code}/keys/founder.toml" for code in FOUNDERS]
     cluster.munimentd("founding", *LEDGER, "--out=founders/founding", *founder_files)

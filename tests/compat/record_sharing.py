@@ -16,7 +16,7 @@ HOLDERS = f"{PERSON}\ncn-id:340104199001010017"
 OFFICE = "uscc:11349999000000001Y"
 IMPORT = "record import permits.csv --mapping cn-permits-1-valid --tag-keys permit-keys --exported 2026-01-01T00:00:00Z"
 BIRTHS = "--data-set dataset:births"
-EXCHANGE = f"{BIRTHS} --provider bureau:hefei --consumer bureau:bozhou --purpose benefits"
+EXCHANGE = f"{BIRTHS} --provider bureau:hefei --consumer bureau:bozhou --purpose benefits --item date"
 ISSUE = "--type food --keys tag-keys"
 
 CATALOGUE = (
@@ -153,8 +153,8 @@ def fields(leaves: dict[str, int]) -> list[str]:
         "hefei application list --received",
         f"hefei application show {leaves['waiting application']}",
         "wuhu authorisation list --held",
-        "bozhou access check --data-set births --purpose benefits --exit-code",
-        "bozhou access check --data-set births --purpose marketing --exit-code",
+        "bozhou access check --data-set births --purpose benefits",
+        "bozhou access check --data-set births --purpose marketing",
         f"bozhou access record --exchange planned {EXCHANGE} --rows 1 --dry-run",
         *(f"bozhou licence check {number} --issuer hefei" for number in ("joint", "guarded", "closed", "forged")),
         "wuhu report reconcile --by traffic",

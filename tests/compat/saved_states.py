@@ -8,6 +8,8 @@ import interface
 from cluster import PATIENCE_S, Cluster, Json, run
 
 STORE = "stores/bozhou"
+# The supervisor's stores beside the ledger with deleted reports, by when their follower last ran.
+STORE_BEFORE_DELETION, STORE_AFTER_DELETION = "stores/before-deletion", "stores/after-deletion"
 AUDIT = "wuhu audit run --state audit-state"
 # Each export's context and options. Wuhu is an auditor.
 EXPORTS = {

@@ -36,15 +36,21 @@ class Console:
             response = connection.getresponse()
             return response.status, json.loads(response.read())
 
+    def require(self, subject: str, route: str, body: Json) -> Json:
+        """Returns the response of a call that must succeed."""
+        status, response = self.call(subject, route, body)
+        assert status == 200, (route, response)
+        return response
+
+    def write(self, subject: str, action: str, request: Json) -> Json:
+        """Reviews and confirms a write, and returns the confirmation's response."""
+        prepared = self.require(subject, f"prepare/{action}", request)
+        return self.require(subject, "confirm", {"id": prepared["id"]})
+
     def explain(self, subject: str, leaf: int, seen: int | None = None) -> int:
         """Replies to a finding, and returns the leaf of the reply. `seen` is the last leaf that the page knew."""
         request = {"answer": "explain", "text": "A cache", "leaf": leaf} | ({} if seen is None else {"seen": seen})
-        status, prepared = self.call(subject, "prepare/reply", request)
-        assert status == 200, prepared
-
-        status, confirmed = self.call(subject, "confirm", {"id": prepared["id"]})
-        assert status == 200, confirmed
-        return int(confirmed["leaves"][0])
+        return int(self.write(subject, "reply", request)["leaves"][0])
 
     def who(self, leaf: int) -> str:
         """The subject of the person who wrote a record."""

@@ -1,8 +1,8 @@
 """The Go and Java libraries against what releases left: their programs, and their stored outboxes.
 
-The programs of 0.5.0 and later are built with the current libraries, and run against their release's ledger. Each also
-adds a row to the release's outboxes, and relays what is waiting there. tests/integrations/outbox has the numbered
-outbox of 0.3.0.
+The programs of the previous release are built with the current libraries, and run against its ledger. Each also adds a
+row to the release's outboxes, and relays what is waiting there. tests/integrations/outbox has the numbered outbox of
+0.3.0.
 """
 
 import json
@@ -146,6 +146,6 @@ class Drivers(Outboxes):
         self.check("java", self.compile_java(DRIVERS / "Driver.java"))
 
 
-ONLY_0_4 = [release for release in fixture.SINCE_0_4 if release not in fixture.SINCE_0_5]
-globals().update(fixture.for_each(ONLY_0_4, Drivers))
-globals().update(fixture.for_each(fixture.SINCE_0_5, Programs))
+WITHOUT_PROGRAMS = [release for release in fixture.SINCE_0_4 if release != fixture.PREVIOUS]
+globals().update(fixture.for_each(WITHOUT_PROGRAMS, Drivers))
+globals().update(fixture.for_each([fixture.PREVIOUS], Programs))

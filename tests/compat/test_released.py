@@ -221,13 +221,14 @@ class Since03(fixture.SharedLedger):
             self.cluster.muniment(bureau, "record", "submit", "-", stdin=record, code=code)
 
     def test_tag_keys_get_further_years_and_find_the_same_records(self):
-        shutil.copytree(self.home / "tag-keys", self.home / "more-keys")
+        question = next(question for question in self.answers["values"] if " tag usage " in question)
+        (keys,) = re.findall(r"--keys (\S+)", question)
+        shutil.copytree(self.home / keys, self.home / "more-keys")
         last = int(max(file.stem for file in self.home.glob("tag-keys/*.key")))
         self.cluster.muniment("hefei", "tag", "keys", "more-keys", "--until", str(last + 1))
         self.assertTrue((self.home / f"more-keys/{last + 1}.key").exists())
         self.assertFalse((self.home / "more-keys/2023.key").exists(), "a destroyed key is not made again")
-        question = next(question for question in self.answers["values"] if " tag usage " in question)
-        current = fixture.answer(self.cluster, question.replace("tag-keys", "more-keys"))
+        current = fixture.answer(self.cluster, question.replace(keys, "more-keys"))
         released = self.answers["values"][question]["output"]
         self.assertEqual(list(interface.differences(released["uses"], current["output"]["uses"])), [])
 

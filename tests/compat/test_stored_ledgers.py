@@ -73,10 +73,18 @@ class Stored:
                 self.cluster.add_context(bureau, bureau)
             self.assertEqual(fixture.history(self.cluster, bureau), self.answers["history"], bureau)
 
+    def ask(self, question):
+        """A command that prints nothing has only its exit code."""
+        try:
+            return fixture.answer(self.cluster, question)
+        except fixture.NoOutput as refusal:
+            print(refusal)
+            return {"exit code": refusal.code}
+
     def check_answers(self):
         with ThreadPoolExecutor(CONCURRENT_QUESTIONS) as threads:
             questions = self.answers["values"]
-            asked = {question: threads.submit(fixture.answer, self.cluster, question) for question in questions}
+            asked = {question: threads.submit(self.ask, question) for question in questions}
 
         differences = []
         for question, released in questions.items():

@@ -18,35 +18,12 @@ from cluster import BUREAUS, SMALL_LOG, Cluster, directory, event, scratch, wait
 PROGRAMS, RELEASED = directory("MUNIMENT_PROGRAMS"), directory("MUNIMENT_RELEASED")
 # Records that each bureau must write in each mix of versions.
 RECORDS_A_STEP = 20
-# The kinds of the join, of the rules' adoption, and of the backups' snapshots.
-OTHER_KINDS = {"policy_adopted", "member_admitted", "member_capabilities", "rule_set_adopted", "derived"}
+# The kinds of the join and of the backups' snapshots, and those of an adoption if this build has newer rules.
+OTHER_KINDS = {"policy_adopted", "member_admitted", "derived"}
+if fixture.NEWEST_RULES > fixture.RULES[fixture.PREVIOUS.name]:
+    OTHER_KINDS |= {"member_capabilities", "rule_set_adopted"}
 # The longest that members accept. A leader that stops waits 2 s for its transfer, so no election can stand in for it.
 ELECTION_TIMEOUT_S = 4
-
-
-class Scopes(unittest.TestCase):
-    def test_a_released_member_refuses_a_scoped_certificate_until_it_is_upgraded(self):
-        cluster = Cluster.bootstrap(scratch(self), RELEASED)
-        self.addCleanup(cluster.kill_all)
-        cluster.start_all()
-        cluster.admit("fuyang")
-
-        own = cluster.home / "ledger/fuyang"
-        for name, scope in {"whole": "--whole-bureau", "health": "--acts-for=org:fuyang-health"}.items():
-            cluster.munimentd("setup", "issue", own, "--client", name, "--role=client", scope, programs=PROGRAMS)
-            for extension in ("pem", "key"):
-                shutil.copy(own / f"clients/{name}.{extension}", own)
-            cluster.add_context("fuyang", "fuyang", name)
-
-        cluster.muniment("fuyang-whole", "record", "list", programs=PROGRAMS)
-        refused = cluster.muniment("fuyang-health", "record", "list", code=None, programs=PROGRAMS)
-        self.assertNotEqual(refused.returncode, 0)
-        self.assertIn("certificate", refused.stderr)
-
-        cluster.stop("fuyang")
-        cluster.start("fuyang", PROGRAMS)
-        cluster.wait_ready()
-        cluster.muniment("fuyang-health", "record", "list", programs=PROGRAMS)
 
 
 class Floor(unittest.TestCase):
@@ -147,8 +124,11 @@ class MixedCluster(UnderLoad):
 
     SETTINGS = (*SMALL_LOG, f"election_timeout_ms={ELECTION_TIMEOUT_S * 1000}")
 
+    def programs_of(self, bureau):
+        return PROGRAMS if bureau in self.upgraded else RELEASED
+
     def start(self, bureau):
-        self.cluster.start(bureau, PROGRAMS if bureau in self.upgraded else RELEASED, self.SETTINGS)
+        self.cluster.start(bureau, self.programs_of(bureau), self.SETTINGS)
 
     def elect(self, bureau):
         """Makes a member the leader, by leaving it the only one with all entries."""
@@ -158,8 +138,8 @@ class MixedCluster(UnderLoad):
             self.wait_for_writes(2)
             self.cluster.stop(leader, signal.SIGKILL)
             self.start(third)
-            if third in self.upgraded:
-                self.cluster.munimentd("confirm-disk", f"--config=ledger/{third}/munimentd.toml", programs=PROGRAMS)
+            config = f"--config=ledger/{third}/munimentd.toml"
+            self.cluster.munimentd("confirm-disk", config, programs=self.programs_of(third))
             self.cluster.leader([bureau])
             self.start(leader)
             self.cluster.wait_ready()
@@ -317,7 +297,6 @@ class OutsideAuditor(unittest.TestCase):
         for bureau in BUREAUS:
             cluster.start(bureau, PROGRAMS if bureau == "wuhu" else RELEASED)
         cluster.wait_ready()
-        # Today's command line writes only through upgraded members.
         admission = cluster.admit_outside(cluster.request_outside())
         wait_until("the auditor reads", lambda: not cluster.muniment("outside", "record", "list", code=None).returncode)
 
@@ -326,9 +305,6 @@ class OutsideAuditor(unittest.TestCase):
         cluster.programs = PROGRAMS
 
         # A search and an audit need a trusted member.
-        # The release, which reads these contexts below, does not know that key.
-        contexts = cluster.home / "ledger/moved.toml"
-        without_trusted_member = contexts.read_text()
         cluster.muniment("outside", "context", "set", "outside", "--trusted-member=wuhu.dev.anhui.example")
         self.assertEqual([row["leaf"] for row in cluster.json("outside", "query", "--data-set", "dataset:c")], [leaf])
 
@@ -336,7 +312,6 @@ class OutsideAuditor(unittest.TestCase):
         compared = cluster.muniment("outside", "checkpoint", "compare", "--output=json")
         self.assertEqual([row["holds"] for row in json.loads(compared.stdout)], [True] * 3)
 
-        contexts.write_text(without_trusted_member)
         for command in (["verify", "hold.txt", "--trust", "trust.json"], ["audit", "run"]):
             cluster.muniment("outside", *command, programs=RELEASED)
 

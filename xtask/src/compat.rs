@@ -7,7 +7,7 @@ use crate::part::{self, Outcome};
 use crate::{clients, format_8001, outbox, python, release, tools};
 
 /// The commit of the only release whose programs run beside the current ones.
-pub(crate) const PREVIOUS_RELEASE: &str = "b276367e";
+pub(crate) const PREVIOUS_RELEASE: &str = "6a6bd52b";
 
 pub(crate) const FOLDER: &str = "tests/compat";
 
@@ -33,6 +33,8 @@ pub(crate) fn released(root: &Path) -> Outcome {
         "test_deployment",
         "test_founders",
         "test_followers",
+        "test_retention",
+        "test_unfinished_work",
         "test_format_8001",
         "test_evidence",
         "test_taken_numbers",

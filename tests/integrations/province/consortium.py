@@ -29,7 +29,6 @@ class Consortium(Ledger):
         super().__init__(home, programs)
         self.suite = suite
         self.numbers: dict[str, int] = {}
-        self.is_upgraded = False
         self.has_newest_rules = False
         # The programs and the further settings of each member.
         self.builds: dict[str, tuple[Path, Sequence[str]]] = {}
@@ -110,15 +109,7 @@ class Consortium(Ledger):
             shutil.copy(self.machine(bureau) / name, office)
         self._install(bureau, "client", bureau)
         self._install(bureau, "admin", f"{bureau}-admin")
-        scope = ["--whole-bureau"] if self.is_upgraded else []
-        self.issue(bureau, "service", "--role=client", *scope)
-
-    def upgrade_clients(self, programs: Path) -> None:
-        """Takes the changelog's step for the bureaus without a member."""
-        self.programs = programs
-        self.is_upgraded = True
-        for bureau in (SUPERVISOR, COUNTY):
-            self.muniment(bureau, "context", "set", bureau, TRUSTED_MEMBER)
+        self.issue(bureau, "service", "--role=client", "--whole-bureau")
 
     def renew_certificates(self) -> None:
         """Starts the stopped members with new certificates, and has them admit new outside ones."""
@@ -166,7 +157,7 @@ class Consortium(Ledger):
         office = self.office(bureau)
         office.mkdir()
         self._admit_certificate(bureau, office / "outside")
-        self.muniment(bureau, "context", "set", bureau, f"--state={office}/state")
+        self.muniment(bureau, "context", "set", bureau, f"--state={office}/state", TRUSTED_MEMBER)
 
     def _admit_certificate(self, bureau: str, files: Path) -> None:
         number = f"--bureau={self.numbers[bureau]}"

@@ -65,7 +65,7 @@ class Incidents:
             if done == 1:
                 self.kill_the_leader()
 
-        self.ledger.upgrade_clients(programs)
+        self.ledger.programs = programs
         for service in self.stage.services.values():
             service.upgrade(drivers)
 

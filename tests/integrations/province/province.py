@@ -65,7 +65,7 @@ class Province:
         stack.callback(self.ledger.kill_all)
         # Ends everything but the members.
         self.clients = stack.enter_context(contextlib.ExitStack())
-        self.released_sources = directory("MUNIMENT_RELEASED_SOURCE") / "tests/outbox"
+        self.released_sources = directory("MUNIMENT_RELEASED_SOURCE") / "tests/integrations/outbox"
         released_classes = os.environ["MUNIMENT_RELEASED_CLASSPATH"]
         self.drivers = service.build(self.released_sources / "driver", "Driver", released_classes, home / "released")
         self.mariadb = MariaDb(self.clients.callback, home / "mariadb", self.ledger.free_address())
