@@ -56,8 +56,12 @@ class Unchanged(fixture.SharedLedger):
             cited = [f"--cite={name}=0" for name in set(re.findall(r'cite = "(\w+)"', mapping.read_text()))]
             options = ["--mapping", mapping, "--terminal", "www", "--dry-run", *cited]
             if re.search(r"^holder_tag\b", mapping.read_text(), re.MULTILINE):
+                # A registry's empty export is refused, but only after its mapping has been accepted.
                 options += ["--tag-keys", "permit-keys"]
-            self.cluster.muniment("hefei", "record", "import", "empty", *options)
+                refused = self.cluster.muniment("hefei", "record", "import", "empty", *options, code=2)
+                self.assertIn("empty: has no rows", refused.stderr)
+            else:
+                self.cluster.muniment("hefei", "record", "import", "empty", *options)
 
 
 class Continued(fixture.SharedLedger):
