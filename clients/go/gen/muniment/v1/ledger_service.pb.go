@@ -27,7 +27,7 @@ var File_muniment_v1_ledger_service_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\n" +
-	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x19muniment/v1/parties.proto\x1a\x17muniment/v1/proof.proto\x1a\x17muniment/v1/query.proto\x1a\x16muniment/v1/read.proto\x1a\x1bmuniment/v1/retention.proto\x1a\x19muniment/v1/sharing.proto\x1a\x18muniment/v1/submit.proto2\x81\x10\n" +
+	" muniment/v1/ledger_service.proto\x12\vmuniment.v1\x1a\x17muniment/v1/check.proto\x1a\x19muniment/v1/members.proto\x1a\x19muniment/v1/parties.proto\x1a\x17muniment/v1/proof.proto\x1a\x17muniment/v1/query.proto\x1a\x16muniment/v1/read.proto\x1a\x1bmuniment/v1/retention.proto\x1a\x19muniment/v1/sharing.proto\x1a\x18muniment/v1/submit.proto2\xcd\x10\n" +
 	"\rLedgerService\x12A\n" +
 	"\x06Submit\x12\x1a.muniment.v1.SubmitRequest\x1a\x1b.muniment.v1.SubmitResponse\x12M\n" +
 	"\n" +
@@ -53,7 +53,8 @@ const file_muniment_v1_ledger_service_proto_rawDesc = "" +
 	"\vListParties\x12\x1f.muniment.v1.ListPartiesRequest\x1a .muniment.v1.ListPartiesResponse\x12V\n" +
 	"\rCountHoldings\x12!.muniment.v1.CountHoldingsRequest\x1a\".muniment.v1.CountHoldingsResponse\x12V\n" +
 	"\rListProposals\x12!.muniment.v1.ListProposalsRequest\x1a\".muniment.v1.ListProposalsResponse\x12S\n" +
-	"\fGetRetention\x12 .muniment.v1.GetRetentionRequest\x1a!.muniment.v1.GetRetentionResponse\x12M\n" +
+	"\fGetRetention\x12 .muniment.v1.GetRetentionRequest\x1a!.muniment.v1.GetRetentionResponse\x12J\n" +
+	"\tListHolds\x12\x1d.muniment.v1.ListHoldsRequest\x1a\x1e.muniment.v1.ListHoldsResponse\x12M\n" +
 	"\n" +
 	"GetMembers\x12\x1e.muniment.v1.GetMembersRequest\x1a\x1f.muniment.v1.GetMembersResponseB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
 
@@ -81,31 +82,33 @@ var file_muniment_v1_ledger_service_proto_goTypes = []any{
 	(*CountHoldingsRequest)(nil),        // 20: muniment.v1.CountHoldingsRequest
 	(*ListProposalsRequest)(nil),        // 21: muniment.v1.ListProposalsRequest
 	(*GetRetentionRequest)(nil),         // 22: muniment.v1.GetRetentionRequest
-	(*GetMembersRequest)(nil),           // 23: muniment.v1.GetMembersRequest
-	(*SubmitResponse)(nil),              // 24: muniment.v1.SubmitResponse
-	(*SubmitEachResponse)(nil),          // 25: muniment.v1.SubmitEachResponse
-	(*SubmitBatchResponse)(nil),         // 26: muniment.v1.SubmitBatchResponse
-	(*SubmitStreamResponse)(nil),        // 27: muniment.v1.SubmitStreamResponse
-	(*CheckAccessResponse)(nil),         // 28: muniment.v1.CheckAccessResponse
-	(*FindAuthorisationResponse)(nil),   // 29: muniment.v1.FindAuthorisationResponse
-	(*EncodeRecordResponse)(nil),        // 30: muniment.v1.EncodeRecordResponse
-	(*GetRecordResponse)(nil),           // 31: muniment.v1.GetRecordResponse
-	(*ListRecordsResponse)(nil),         // 32: muniment.v1.ListRecordsResponse
-	(*QueryResponse)(nil),               // 33: muniment.v1.QueryResponse
-	(*GetReceiptResponse)(nil),          // 34: muniment.v1.GetReceiptResponse
-	(*GetInclusionProofResponse)(nil),   // 35: muniment.v1.GetInclusionProofResponse
-	(*GetConsistencyProofResponse)(nil), // 36: muniment.v1.GetConsistencyProofResponse
-	(*GetCheckpointResponse)(nil),       // 37: muniment.v1.GetCheckpointResponse
-	(*WatchRecordsResponse)(nil),        // 38: muniment.v1.WatchRecordsResponse
-	(*GetStatisticsResponse)(nil),       // 39: muniment.v1.GetStatisticsResponse
-	(*GetAuthorisationResponse)(nil),    // 40: muniment.v1.GetAuthorisationResponse
-	(*ListDossiersResponse)(nil),        // 41: muniment.v1.ListDossiersResponse
-	(*GetBureauResponse)(nil),           // 42: muniment.v1.GetBureauResponse
-	(*ListPartiesResponse)(nil),         // 43: muniment.v1.ListPartiesResponse
-	(*CountHoldingsResponse)(nil),       // 44: muniment.v1.CountHoldingsResponse
-	(*ListProposalsResponse)(nil),       // 45: muniment.v1.ListProposalsResponse
-	(*GetRetentionResponse)(nil),        // 46: muniment.v1.GetRetentionResponse
-	(*GetMembersResponse)(nil),          // 47: muniment.v1.GetMembersResponse
+	(*ListHoldsRequest)(nil),            // 23: muniment.v1.ListHoldsRequest
+	(*GetMembersRequest)(nil),           // 24: muniment.v1.GetMembersRequest
+	(*SubmitResponse)(nil),              // 25: muniment.v1.SubmitResponse
+	(*SubmitEachResponse)(nil),          // 26: muniment.v1.SubmitEachResponse
+	(*SubmitBatchResponse)(nil),         // 27: muniment.v1.SubmitBatchResponse
+	(*SubmitStreamResponse)(nil),        // 28: muniment.v1.SubmitStreamResponse
+	(*CheckAccessResponse)(nil),         // 29: muniment.v1.CheckAccessResponse
+	(*FindAuthorisationResponse)(nil),   // 30: muniment.v1.FindAuthorisationResponse
+	(*EncodeRecordResponse)(nil),        // 31: muniment.v1.EncodeRecordResponse
+	(*GetRecordResponse)(nil),           // 32: muniment.v1.GetRecordResponse
+	(*ListRecordsResponse)(nil),         // 33: muniment.v1.ListRecordsResponse
+	(*QueryResponse)(nil),               // 34: muniment.v1.QueryResponse
+	(*GetReceiptResponse)(nil),          // 35: muniment.v1.GetReceiptResponse
+	(*GetInclusionProofResponse)(nil),   // 36: muniment.v1.GetInclusionProofResponse
+	(*GetConsistencyProofResponse)(nil), // 37: muniment.v1.GetConsistencyProofResponse
+	(*GetCheckpointResponse)(nil),       // 38: muniment.v1.GetCheckpointResponse
+	(*WatchRecordsResponse)(nil),        // 39: muniment.v1.WatchRecordsResponse
+	(*GetStatisticsResponse)(nil),       // 40: muniment.v1.GetStatisticsResponse
+	(*GetAuthorisationResponse)(nil),    // 41: muniment.v1.GetAuthorisationResponse
+	(*ListDossiersResponse)(nil),        // 42: muniment.v1.ListDossiersResponse
+	(*GetBureauResponse)(nil),           // 43: muniment.v1.GetBureauResponse
+	(*ListPartiesResponse)(nil),         // 44: muniment.v1.ListPartiesResponse
+	(*CountHoldingsResponse)(nil),       // 45: muniment.v1.CountHoldingsResponse
+	(*ListProposalsResponse)(nil),       // 46: muniment.v1.ListProposalsResponse
+	(*GetRetentionResponse)(nil),        // 47: muniment.v1.GetRetentionResponse
+	(*ListHoldsResponse)(nil),           // 48: muniment.v1.ListHoldsResponse
+	(*GetMembersResponse)(nil),          // 49: muniment.v1.GetMembersResponse
 }
 var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	0,  // 0: muniment.v1.LedgerService.Submit:input_type -> muniment.v1.SubmitRequest
@@ -131,33 +134,35 @@ var file_muniment_v1_ledger_service_proto_depIdxs = []int32{
 	20, // 20: muniment.v1.LedgerService.CountHoldings:input_type -> muniment.v1.CountHoldingsRequest
 	21, // 21: muniment.v1.LedgerService.ListProposals:input_type -> muniment.v1.ListProposalsRequest
 	22, // 22: muniment.v1.LedgerService.GetRetention:input_type -> muniment.v1.GetRetentionRequest
-	23, // 23: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
-	24, // 24: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
-	25, // 25: muniment.v1.LedgerService.SubmitEach:output_type -> muniment.v1.SubmitEachResponse
-	26, // 26: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
-	27, // 27: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
-	28, // 28: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
-	29, // 29: muniment.v1.LedgerService.FindAuthorisation:output_type -> muniment.v1.FindAuthorisationResponse
-	30, // 30: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
-	31, // 31: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
-	32, // 32: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
-	33, // 33: muniment.v1.LedgerService.Query:output_type -> muniment.v1.QueryResponse
-	34, // 34: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
-	35, // 35: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
-	36, // 36: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
-	37, // 37: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
-	38, // 38: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
-	39, // 39: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
-	40, // 40: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
-	41, // 41: muniment.v1.LedgerService.ListDossiers:output_type -> muniment.v1.ListDossiersResponse
-	42, // 42: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
-	43, // 43: muniment.v1.LedgerService.ListParties:output_type -> muniment.v1.ListPartiesResponse
-	44, // 44: muniment.v1.LedgerService.CountHoldings:output_type -> muniment.v1.CountHoldingsResponse
-	45, // 45: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
-	46, // 46: muniment.v1.LedgerService.GetRetention:output_type -> muniment.v1.GetRetentionResponse
-	47, // 47: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
-	24, // [24:48] is the sub-list for method output_type
-	0,  // [0:24] is the sub-list for method input_type
+	23, // 23: muniment.v1.LedgerService.ListHolds:input_type -> muniment.v1.ListHoldsRequest
+	24, // 24: muniment.v1.LedgerService.GetMembers:input_type -> muniment.v1.GetMembersRequest
+	25, // 25: muniment.v1.LedgerService.Submit:output_type -> muniment.v1.SubmitResponse
+	26, // 26: muniment.v1.LedgerService.SubmitEach:output_type -> muniment.v1.SubmitEachResponse
+	27, // 27: muniment.v1.LedgerService.SubmitBatch:output_type -> muniment.v1.SubmitBatchResponse
+	28, // 28: muniment.v1.LedgerService.SubmitStream:output_type -> muniment.v1.SubmitStreamResponse
+	29, // 29: muniment.v1.LedgerService.CheckAccess:output_type -> muniment.v1.CheckAccessResponse
+	30, // 30: muniment.v1.LedgerService.FindAuthorisation:output_type -> muniment.v1.FindAuthorisationResponse
+	31, // 31: muniment.v1.LedgerService.EncodeRecord:output_type -> muniment.v1.EncodeRecordResponse
+	32, // 32: muniment.v1.LedgerService.GetRecord:output_type -> muniment.v1.GetRecordResponse
+	33, // 33: muniment.v1.LedgerService.ListRecords:output_type -> muniment.v1.ListRecordsResponse
+	34, // 34: muniment.v1.LedgerService.Query:output_type -> muniment.v1.QueryResponse
+	35, // 35: muniment.v1.LedgerService.GetReceipt:output_type -> muniment.v1.GetReceiptResponse
+	36, // 36: muniment.v1.LedgerService.GetInclusionProof:output_type -> muniment.v1.GetInclusionProofResponse
+	37, // 37: muniment.v1.LedgerService.GetConsistencyProof:output_type -> muniment.v1.GetConsistencyProofResponse
+	38, // 38: muniment.v1.LedgerService.GetCheckpoint:output_type -> muniment.v1.GetCheckpointResponse
+	39, // 39: muniment.v1.LedgerService.WatchRecords:output_type -> muniment.v1.WatchRecordsResponse
+	40, // 40: muniment.v1.LedgerService.GetStatistics:output_type -> muniment.v1.GetStatisticsResponse
+	41, // 41: muniment.v1.LedgerService.GetAuthorisation:output_type -> muniment.v1.GetAuthorisationResponse
+	42, // 42: muniment.v1.LedgerService.ListDossiers:output_type -> muniment.v1.ListDossiersResponse
+	43, // 43: muniment.v1.LedgerService.GetBureau:output_type -> muniment.v1.GetBureauResponse
+	44, // 44: muniment.v1.LedgerService.ListParties:output_type -> muniment.v1.ListPartiesResponse
+	45, // 45: muniment.v1.LedgerService.CountHoldings:output_type -> muniment.v1.CountHoldingsResponse
+	46, // 46: muniment.v1.LedgerService.ListProposals:output_type -> muniment.v1.ListProposalsResponse
+	47, // 47: muniment.v1.LedgerService.GetRetention:output_type -> muniment.v1.GetRetentionResponse
+	48, // 48: muniment.v1.LedgerService.ListHolds:output_type -> muniment.v1.ListHoldsResponse
+	49, // 49: muniment.v1.LedgerService.GetMembers:output_type -> muniment.v1.GetMembersResponse
+	25, // [25:50] is the sub-list for method output_type
+	0,  // [0:25] is the sub-list for method input_type
 	0,  // [0:0] is the sub-list for extension type_name
 	0,  // [0:0] is the sub-list for extension extendee
 	0,  // [0:0] is the sub-list for field type_name

@@ -233,11 +233,459 @@ func (x *Floor) GetLeafIndex() uint64 {
 	return 0
 }
 
+// Requests the open legal holds and cases.
+type ListHoldsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Allows a stale read. If absent, the read is linearizable.
+	StaleOk *StaleOk `protobuf:"bytes,1,opt,name=stale_ok,json=staleOk,proto3" json:"stale_ok,omitempty"`
+	// The first leaf of the page.
+	FromLeafIndex uint64 `protobuf:"varint,2,opt,name=from_leaf_index,json=fromLeafIndex,proto3" json:"from_leaf_index,omitempty"`
+	// A hold to preview. The caller must be able to record it, and it must bind this node. Optional.
+	Draft *LegalHoldSet `protobuf:"bytes,3,opt,name=draft,proto3" json:"draft,omitempty"`
+	// A floor to preview, in milliseconds since 1970 UTC, or 0. Only this node's administrators get that preview.
+	FloorMs       uint64 `protobuf:"varint,4,opt,name=floor_ms,json=floorMs,proto3" json:"floor_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHoldsRequest) Reset() {
+	*x = ListHoldsRequest{}
+	mi := &file_muniment_v1_retention_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHoldsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHoldsRequest) ProtoMessage() {}
+
+func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_retention_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
+func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_retention_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ListHoldsRequest) GetStaleOk() *StaleOk {
+	if x != nil {
+		return x.StaleOk
+	}
+	return nil
+}
+
+func (x *ListHoldsRequest) GetFromLeafIndex() uint64 {
+	if x != nil {
+		return x.FromLeafIndex
+	}
+	return 0
+}
+
+func (x *ListHoldsRequest) GetDraft() *LegalHoldSet {
+	if x != nil {
+		return x.Draft
+	}
+	return nil
+}
+
+func (x *ListHoldsRequest) GetFloorMs() uint64 {
+	if x != nil {
+		return x.FloorMs
+	}
+	return 0
+}
+
+// The open legal holds and cases that the caller may read. This node's administrators get all.
+type ListHoldsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The responding node and its tree size.
+	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// At most 1,000, ascending by leaf.
+	Holds []*OpenHold `protobuf:"bytes,2,rep,name=holds,proto3" json:"holds,omitempty"`
+	// The first leaf of the next page. Absent on the last page.
+	NextLeafIndex *uint64 `protobuf:"varint,3,opt,name=next_leaf_index,json=nextLeafIndex,proto3,oneof" json:"next_leaf_index,omitempty"`
+	// What the request's draft would select.
+	Draft *HoldPreview `protobuf:"bytes,4,opt,name=draft,proto3" json:"draft,omitempty"`
+	// What this node would still delete under the request's floor.
+	Deletion      *DeletionPreview `protobuf:"bytes,5,opt,name=deletion,proto3" json:"deletion,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListHoldsResponse) Reset() {
+	*x = ListHoldsResponse{}
+	mi := &file_muniment_v1_retention_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListHoldsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListHoldsResponse) ProtoMessage() {}
+
+func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_retention_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
+func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_retention_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ListHoldsResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *ListHoldsResponse) GetHolds() []*OpenHold {
+	if x != nil {
+		return x.Holds
+	}
+	return nil
+}
+
+func (x *ListHoldsResponse) GetNextLeafIndex() uint64 {
+	if x != nil && x.NextLeafIndex != nil {
+		return *x.NextLeafIndex
+	}
+	return 0
+}
+
+func (x *ListHoldsResponse) GetDraft() *HoldPreview {
+	if x != nil {
+		return x.Draft
+	}
+	return nil
+}
+
+func (x *ListHoldsResponse) GetDeletion() *DeletionPreview {
+	if x != nil {
+		return x.Deletion
+	}
+	return nil
+}
+
+// A legal hold that is not lifted, or a case that is not closed.
+type OpenHold struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its leaf.
+	LeafIndex uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3" json:"leaf_index,omitempty"`
+	// KIND_LEGAL_HOLD_SET or KIND_CASE_OPENED.
+	Kind Kind `protobuf:"varint,2,opt,name=kind,proto3,enum=muniment.v1.Kind" json:"kind,omitempty"`
+	// The bureau that recorded it.
+	Submitter uint32 `protobuf:"varint,3,opt,name=submitter,proto3" json:"submitter,omitempty"`
+	// Whether that bureau is a supervisor or an auditor. Otherwise it binds only that bureau's nodes.
+	BindsAllNodes bool `protobuf:"varint,4,opt,name=binds_all_nodes,json=bindsAllNodes,proto3" json:"binds_all_nodes,omitempty"`
+	// The oldest report that it selects on this node. Absent if it selects none.
+	OldestReport  *HeldReport `protobuf:"bytes,5,opt,name=oldest_report,json=oldestReport,proto3" json:"oldest_report,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OpenHold) Reset() {
+	*x = OpenHold{}
+	mi := &file_muniment_v1_retention_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OpenHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OpenHold) ProtoMessage() {}
+
+func (x *OpenHold) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_retention_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OpenHold.ProtoReflect.Descriptor instead.
+func (*OpenHold) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_retention_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *OpenHold) GetLeafIndex() uint64 {
+	if x != nil {
+		return x.LeafIndex
+	}
+	return 0
+}
+
+func (x *OpenHold) GetKind() Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Kind_KIND_UNSPECIFIED
+}
+
+func (x *OpenHold) GetSubmitter() uint32 {
+	if x != nil {
+		return x.Submitter
+	}
+	return 0
+}
+
+func (x *OpenHold) GetBindsAllNodes() bool {
+	if x != nil {
+		return x.BindsAllNodes
+	}
+	return false
+}
+
+func (x *OpenHold) GetOldestReport() *HeldReport {
+	if x != nil {
+		return x.OldestReport
+	}
+	return nil
+}
+
+// A report that a legal hold or a case selects.
+type HeldReport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its leaf. Absent if the caller may not read the report.
+	LeafIndex *uint64 `protobuf:"varint,1,opt,name=leaf_index,json=leafIndex,proto3,oneof" json:"leaf_index,omitempty"`
+	// When the ledger accepted it. Only this node's administrators get that for a report that they may not read.
+	AcceptedAtMs  *uint64 `protobuf:"varint,2,opt,name=accepted_at_ms,json=acceptedAtMs,proto3,oneof" json:"accepted_at_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HeldReport) Reset() {
+	*x = HeldReport{}
+	mi := &file_muniment_v1_retention_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HeldReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HeldReport) ProtoMessage() {}
+
+func (x *HeldReport) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_retention_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HeldReport.ProtoReflect.Descriptor instead.
+func (*HeldReport) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_retention_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *HeldReport) GetLeafIndex() uint64 {
+	if x != nil && x.LeafIndex != nil {
+		return *x.LeafIndex
+	}
+	return 0
+}
+
+func (x *HeldReport) GetAcceptedAtMs() uint64 {
+	if x != nil && x.AcceptedAtMs != nil {
+		return *x.AcceptedAtMs
+	}
+	return 0
+}
+
+// The reports that a new legal hold would select, among those that this node has and the caller may read.
+type HoldPreview struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many there are.
+	Reports uint64 `protobuf:"varint,1,opt,name=reports,proto3" json:"reports,omitempty"`
+	// Whether the node stopped counting, so that there may be more.
+	MayHaveMore bool `protobuf:"varint,2,opt,name=may_have_more,json=mayHaveMore,proto3" json:"may_have_more,omitempty"`
+	// The oldest one. Absent if there is none.
+	OldestReport *HeldReport `protobuf:"bytes,3,opt,name=oldest_report,json=oldestReport,proto3" json:"oldest_report,omitempty"`
+	// Whether the caller's bureau is a supervisor or an auditor. Otherwise it binds only that bureau's nodes.
+	BindsAllNodes bool `protobuf:"varint,4,opt,name=binds_all_nodes,json=bindsAllNodes,proto3" json:"binds_all_nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldPreview) Reset() {
+	*x = HoldPreview{}
+	mi := &file_muniment_v1_retention_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldPreview) ProtoMessage() {}
+
+func (x *HoldPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_retention_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldPreview.ProtoReflect.Descriptor instead.
+func (*HoldPreview) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_retention_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *HoldPreview) GetReports() uint64 {
+	if x != nil {
+		return x.Reports
+	}
+	return 0
+}
+
+func (x *HoldPreview) GetMayHaveMore() bool {
+	if x != nil {
+		return x.MayHaveMore
+	}
+	return false
+}
+
+func (x *HoldPreview) GetOldestReport() *HeldReport {
+	if x != nil {
+		return x.OldestReport
+	}
+	return nil
+}
+
+func (x *HoldPreview) GetBindsAllNodes() bool {
+	if x != nil {
+		return x.BindsAllNodes
+	}
+	return false
+}
+
+// The reports that a floor lets this node delete, under the holds and cases that bind it. A node deletes whole
+// files, so the newest of them may stay until the next floor.
+type DeletionPreview struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// How many there are.
+	Reports uint64 `protobuf:"varint,1,opt,name=reports,proto3" json:"reports,omitempty"`
+	// Whether `reports` includes leaves of other kinds, because there were too many to examine.
+	IsUpperBound bool `protobuf:"varint,2,opt,name=is_upper_bound,json=isUpperBound,proto3" json:"is_upper_bound,omitempty"`
+	// They were accepted before this time, in milliseconds since 1970 UTC.
+	BeforeMs uint64 `protobuf:"varint,3,opt,name=before_ms,json=beforeMs,proto3" json:"before_ms,omitempty"`
+	// The hold or case that makes this time earlier than the floor.
+	HeldByLeafIndex *uint64 `protobuf:"varint,4,opt,name=held_by_leaf_index,json=heldByLeafIndex,proto3,oneof" json:"held_by_leaf_index,omitempty"`
+	// Whether this node is set to keep expired reports, so that it deletes none of them.
+	KeepsExpired  bool `protobuf:"varint,5,opt,name=keeps_expired,json=keepsExpired,proto3" json:"keeps_expired,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeletionPreview) Reset() {
+	*x = DeletionPreview{}
+	mi := &file_muniment_v1_retention_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeletionPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeletionPreview) ProtoMessage() {}
+
+func (x *DeletionPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_muniment_v1_retention_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeletionPreview.ProtoReflect.Descriptor instead.
+func (*DeletionPreview) Descriptor() ([]byte, []int) {
+	return file_muniment_v1_retention_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *DeletionPreview) GetReports() uint64 {
+	if x != nil {
+		return x.Reports
+	}
+	return 0
+}
+
+func (x *DeletionPreview) GetIsUpperBound() bool {
+	if x != nil {
+		return x.IsUpperBound
+	}
+	return false
+}
+
+func (x *DeletionPreview) GetBeforeMs() uint64 {
+	if x != nil {
+		return x.BeforeMs
+	}
+	return 0
+}
+
+func (x *DeletionPreview) GetHeldByLeafIndex() uint64 {
+	if x != nil && x.HeldByLeafIndex != nil {
+		return *x.HeldByLeafIndex
+	}
+	return 0
+}
+
+func (x *DeletionPreview) GetKeepsExpired() bool {
+	if x != nil {
+		return x.KeepsExpired
+	}
+	return false
+}
+
 var File_muniment_v1_retention_proto protoreflect.FileDescriptor
 
 const file_muniment_v1_retention_proto_rawDesc = "" +
 	"\n" +
-	"\x1bmuniment/v1/retention.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\"F\n" +
+	"\x1bmuniment/v1/retention.proto\x12\vmuniment.v1\x1a\x18muniment/v1/header.proto\x1a\x18muniment/v1/record.proto\x1a\x19muniment/v1/verdict.proto\"F\n" +
 	"\x13GetRetentionRequest\x12/\n" +
 	"\bstale_ok\x18\x01 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\"\xb9\x02\n" +
 	"\x14GetRetentionResponse\x123\n" +
@@ -253,7 +701,45 @@ const file_muniment_v1_retention_proto_rawDesc = "" +
 	"\tbefore_ms\x18\x01 \x01(\x04R\bbeforeMs\x12!\n" +
 	"\feffective_ms\x18\x02 \x01(\x04R\veffectiveMs\x12\x1d\n" +
 	"\n" +
-	"leaf_index\x18\x03 \x01(\x04R\tleafIndexB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
+	"leaf_index\x18\x03 \x01(\x04R\tleafIndex\"\xb7\x01\n" +
+	"\x10ListHoldsRequest\x12/\n" +
+	"\bstale_ok\x18\x01 \x01(\v2\x14.muniment.v1.StaleOkR\astaleOk\x12&\n" +
+	"\x0ffrom_leaf_index\x18\x02 \x01(\x04R\rfromLeafIndex\x12/\n" +
+	"\x05draft\x18\x03 \x01(\v2\x19.muniment.v1.LegalHoldSetR\x05draft\x12\x19\n" +
+	"\bfloor_ms\x18\x04 \x01(\x04R\afloorMs\"\xa0\x02\n" +
+	"\x11ListHoldsResponse\x123\n" +
+	"\x06header\x18\x01 \x01(\v2\x1b.muniment.v1.ResponseHeaderR\x06header\x12+\n" +
+	"\x05holds\x18\x02 \x03(\v2\x15.muniment.v1.OpenHoldR\x05holds\x12+\n" +
+	"\x0fnext_leaf_index\x18\x03 \x01(\x04H\x00R\rnextLeafIndex\x88\x01\x01\x12.\n" +
+	"\x05draft\x18\x04 \x01(\v2\x18.muniment.v1.HoldPreviewR\x05draft\x128\n" +
+	"\bdeletion\x18\x05 \x01(\v2\x1c.muniment.v1.DeletionPreviewR\bdeletionB\x12\n" +
+	"\x10_next_leaf_index\"\xd4\x01\n" +
+	"\bOpenHold\x12\x1d\n" +
+	"\n" +
+	"leaf_index\x18\x01 \x01(\x04R\tleafIndex\x12%\n" +
+	"\x04kind\x18\x02 \x01(\x0e2\x11.muniment.v1.KindR\x04kind\x12\x1c\n" +
+	"\tsubmitter\x18\x03 \x01(\rR\tsubmitter\x12&\n" +
+	"\x0fbinds_all_nodes\x18\x04 \x01(\bR\rbindsAllNodes\x12<\n" +
+	"\roldest_report\x18\x05 \x01(\v2\x17.muniment.v1.HeldReportR\foldestReport\"}\n" +
+	"\n" +
+	"HeldReport\x12\"\n" +
+	"\n" +
+	"leaf_index\x18\x01 \x01(\x04H\x00R\tleafIndex\x88\x01\x01\x12)\n" +
+	"\x0eaccepted_at_ms\x18\x02 \x01(\x04H\x01R\facceptedAtMs\x88\x01\x01B\r\n" +
+	"\v_leaf_indexB\x11\n" +
+	"\x0f_accepted_at_ms\"\xb1\x01\n" +
+	"\vHoldPreview\x12\x18\n" +
+	"\areports\x18\x01 \x01(\x04R\areports\x12\"\n" +
+	"\rmay_have_more\x18\x02 \x01(\bR\vmayHaveMore\x12<\n" +
+	"\roldest_report\x18\x03 \x01(\v2\x17.muniment.v1.HeldReportR\foldestReport\x12&\n" +
+	"\x0fbinds_all_nodes\x18\x04 \x01(\bR\rbindsAllNodes\"\xdc\x01\n" +
+	"\x0fDeletionPreview\x12\x18\n" +
+	"\areports\x18\x01 \x01(\x04R\areports\x12$\n" +
+	"\x0eis_upper_bound\x18\x02 \x01(\bR\fisUpperBound\x12\x1b\n" +
+	"\tbefore_ms\x18\x03 \x01(\x04R\bbeforeMs\x120\n" +
+	"\x12held_by_leaf_index\x18\x04 \x01(\x04H\x00R\x0fheldByLeafIndex\x88\x01\x01\x12#\n" +
+	"\rkeeps_expired\x18\x05 \x01(\bR\fkeepsExpiredB\x15\n" +
+	"\x13_held_by_leaf_indexB6Z4muniment.example/muniment/gen/muniment/v1;munimentv1b\x06proto3"
 
 var (
 	file_muniment_v1_retention_proto_rawDescOnce sync.Once
@@ -267,24 +753,41 @@ func file_muniment_v1_retention_proto_rawDescGZIP() []byte {
 	return file_muniment_v1_retention_proto_rawDescData
 }
 
-var file_muniment_v1_retention_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_muniment_v1_retention_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_muniment_v1_retention_proto_goTypes = []any{
 	(*GetRetentionRequest)(nil),  // 0: muniment.v1.GetRetentionRequest
 	(*GetRetentionResponse)(nil), // 1: muniment.v1.GetRetentionResponse
 	(*Floor)(nil),                // 2: muniment.v1.Floor
-	(*StaleOk)(nil),              // 3: muniment.v1.StaleOk
-	(*ResponseHeader)(nil),       // 4: muniment.v1.ResponseHeader
+	(*ListHoldsRequest)(nil),     // 3: muniment.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),    // 4: muniment.v1.ListHoldsResponse
+	(*OpenHold)(nil),             // 5: muniment.v1.OpenHold
+	(*HeldReport)(nil),           // 6: muniment.v1.HeldReport
+	(*HoldPreview)(nil),          // 7: muniment.v1.HoldPreview
+	(*DeletionPreview)(nil),      // 8: muniment.v1.DeletionPreview
+	(*StaleOk)(nil),              // 9: muniment.v1.StaleOk
+	(*ResponseHeader)(nil),       // 10: muniment.v1.ResponseHeader
+	(*LegalHoldSet)(nil),         // 11: muniment.v1.LegalHoldSet
+	(Kind)(0),                    // 12: muniment.v1.Kind
 }
 var file_muniment_v1_retention_proto_depIdxs = []int32{
-	3, // 0: muniment.v1.GetRetentionRequest.stale_ok:type_name -> muniment.v1.StaleOk
-	4, // 1: muniment.v1.GetRetentionResponse.header:type_name -> muniment.v1.ResponseHeader
-	2, // 2: muniment.v1.GetRetentionResponse.floor:type_name -> muniment.v1.Floor
-	2, // 3: muniment.v1.GetRetentionResponse.pending:type_name -> muniment.v1.Floor
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	9,  // 0: muniment.v1.GetRetentionRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	10, // 1: muniment.v1.GetRetentionResponse.header:type_name -> muniment.v1.ResponseHeader
+	2,  // 2: muniment.v1.GetRetentionResponse.floor:type_name -> muniment.v1.Floor
+	2,  // 3: muniment.v1.GetRetentionResponse.pending:type_name -> muniment.v1.Floor
+	9,  // 4: muniment.v1.ListHoldsRequest.stale_ok:type_name -> muniment.v1.StaleOk
+	11, // 5: muniment.v1.ListHoldsRequest.draft:type_name -> muniment.v1.LegalHoldSet
+	10, // 6: muniment.v1.ListHoldsResponse.header:type_name -> muniment.v1.ResponseHeader
+	5,  // 7: muniment.v1.ListHoldsResponse.holds:type_name -> muniment.v1.OpenHold
+	7,  // 8: muniment.v1.ListHoldsResponse.draft:type_name -> muniment.v1.HoldPreview
+	8,  // 9: muniment.v1.ListHoldsResponse.deletion:type_name -> muniment.v1.DeletionPreview
+	12, // 10: muniment.v1.OpenHold.kind:type_name -> muniment.v1.Kind
+	6,  // 11: muniment.v1.OpenHold.oldest_report:type_name -> muniment.v1.HeldReport
+	6,  // 12: muniment.v1.HoldPreview.oldest_report:type_name -> muniment.v1.HeldReport
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_muniment_v1_retention_proto_init() }
@@ -293,13 +796,18 @@ func file_muniment_v1_retention_proto_init() {
 		return
 	}
 	file_muniment_v1_header_proto_init()
+	file_muniment_v1_record_proto_init()
+	file_muniment_v1_verdict_proto_init()
+	file_muniment_v1_retention_proto_msgTypes[4].OneofWrappers = []any{}
+	file_muniment_v1_retention_proto_msgTypes[6].OneofWrappers = []any{}
+	file_muniment_v1_retention_proto_msgTypes[8].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_muniment_v1_retention_proto_rawDesc), len(file_muniment_v1_retention_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
