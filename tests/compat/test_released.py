@@ -23,6 +23,7 @@ ADDED_TO_PACKAGE = {
     ("62ff261a", "opaque"): [32, 33, 36, 37, 38, 39],
     ("62ff261a", "question"): [38, 39],
 }
+REGISTER_KIND = re.compile(r'^kind = "(licence_issued|authorisation_granted|catalogue_published)"', re.MULTILINE)
 
 
 class Unchanged(fixture.SharedLedger):
@@ -56,8 +57,10 @@ class Unchanged(fixture.SharedLedger):
             cited = [f"--cite={name}=0" for name in set(re.findall(r'cite = "(\w+)"', mapping.read_text()))]
             options = ["--mapping", mapping, "--terminal", "www", "--dry-run", *cited]
             if re.search(r"^holder_tag\b", mapping.read_text(), re.MULTILINE):
-                # A registry's empty export is refused, but only after its mapping has been accepted.
                 options += ["--tag-keys", "permit-keys"]
+
+            # A register's empty export is refused, but only after its mapping has been accepted.
+            if REGISTER_KIND.search(mapping.read_text()):
                 refused = self.cluster.muniment("hefei", "record", "import", "empty", *options, code=2)
                 self.assertIn("empty: has no rows", refused.stderr)
             else:
